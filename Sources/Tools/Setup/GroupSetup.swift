@@ -45,6 +45,8 @@ public struct GroupSetup {
     /// By the name of each machine that has a nodeos.
     private var starts: [String: NodeosStart] = [:]
     var services: [String: NodeosService] { starts.mapValues(\.service) }
+    /// Without certificates and tokens. Empty if a peer's file has an error.
+    private(set) var archives: [MachineArchive] = []
     private(set) var finalizers = FinalizerKeys()
     let request: SetupRequest
     public private(set) var findings: [Diagnostic] = []
@@ -72,7 +74,7 @@ public struct GroupSetup {
         if choices.producer != nil, let chain = choices.running, chain.hasSavanna, names.count == 1,
             !chain.producers.isSubset(of: names)
         {
-            choices.finalizerPermission = choices.finalizerPermission ?? "finkeys"
+            choices.finalizerPermission = choices.finalizerPermission ?? FinalizerKeys.usualPermission
         }
         if let index = choices.producer.flatMap(plan.guarded.firstIndex) {
             SigningKeys.equipFollowers(among: &files, from: index)
@@ -84,7 +86,13 @@ public struct GroupSetup {
             }
             try guardNodeos(files, choices)
         }
-        notes = (notes + finalizers.notes + (plan.queue?.notes ?? [])).uniqued()
+        do throws(CommandError) {
+            archives = try plan.machines.map(archive)
+        } catch {
+            errorsOfArguments = (error.findings ?? []).filter { $0.severity == .error }
+        }
+        if nodeos.count == plan.guarded.count { adoptSavanna(choices) }
+        notes = (notes + (plan.queue?.notes ?? [])).uniqued()
         for index in notes.indices where !choices.canAsk && notes[index].consent == .hostNetwork {
             notes[index].consent = nil
         }
@@ -154,7 +162,6 @@ public struct GroupSetup {
             if addresses.ownsFile { own.noteFinalizerKeys(owner: owners[index], isOnlyFile: isOnlyFile) }
             if own.ini.isRefused { notes += own.ini.notes } else { all.append(own) }
         }
-        if all.count == files.count { finalizers = FinalizerKeys(for: &all, group: plan.name, choices) }
         let lists = all.map { NodeosAllowList($0.ini.options) }
         let key = lists.contains { $0.mode != .anybody } ? NewKey() : nil
         for var own in all {
@@ -166,13 +173,57 @@ public struct GroupSetup {
         }
     }
 
-    private mutating func validate(reportsExposure: Bool) {
-        let files = plan.machines.map {
-            GroupValidation.Files(
-                name: $0.name, group: plan.configuration(of: $0, beside: nodeos[$0]), nodeos: nodeos[$0]?.text)
+    private func archive(of machine: GroupPlan.Machine) throws(CommandError) -> MachineArchive {
+        var archive: MachineArchive = try MachineArchive(of: machine, in: plan, beside: nodeos[machine])
+        if let service = services[machine.name] {
+            archive.put(ServiceRecord(nodeos: service, turn: machine == producer ? oldProducer?.turn : nil).entry)
         }
-        let validation = GroupValidation(files, reportsExposure: reportsExposure)
-        (findings, errorsOfArguments) = (validation.errorsOfPeers, validation.errorsOfPeers)
+        return archive
+    }
+
+    private mutating func adoptSavanna(_ choices: Choices) {
+        let guarded: [MachineArchive] = archives.filter(\.hasNodeos)
+        let lacking: [GroupPlan.Machine] = guarded.filter { $0.finalizer == nil }.map(\.machine)
+        let (permission, chain): (String?, RunningNodeos?) = (choices.finalizerPermission, choices.running)
+        guard let first = guarded.first, let place = nodeos[first.machine]?.ini.place(of: nil),
+            lacking.count < guarded.count || chain?.hasSavanna == true || permission != nil
+        else { return }
+        // What the operator has asked for must not be left out.
+        let severity: SetupNote.Severity = permission == nil ? .warning : .error
+        let leap: String? = choices.knownVersion.flatMap {
+            $0.family == .leap ? "\($0.name) has no finalizer keys" : nil
+        }
+        if let obstacle = leap ?? FinalizerKeys.obstacle(producers: first.producers, permission: permission) {
+            return notes.append(SetupNote(severity, at: place, obstacle))
+        }
+        let doubts: [SetupNote] = guarded.compactMap { nodeos[$0.machine]?.doubtAboutFirstFinalizerKey(on: chain) }
+        guard doubts.isEmpty else {
+            notes += doubts
+            return
+        }
+        if first.producers != nil, permission == nil {
+            let text: String =
+                "the chain counts one of your finalizer keys, so your votes stop with the machine that has it; with "
+                + "--finalizer-permission finkeys, the leader activates its own"
+            notes.append(SetupNote(.warning, at: place, text))
+        }
+        // Keys that all exist may be in a policy that fits one region, but none of them alone lets two regions survive.
+        guard !lacking.isEmpty || permission != nil || first.producers == nil && plan.regions.count > 1 else { return }
+        do {
+            finalizers.tool = choices.springUtil
+            try finalizers.adopt(in: &archives, permission: permission, registered: chain?.finalizerKeys ?? [])
+            notes += lacking.map { SetupNote(.note, at: place, "\($0.address.host) gets a new finalizer key") }
+        } catch {
+            notes.append(
+                SetupNote(
+                    severity, at: place, "setup has made no finalizer keys and no policy, because \(error.reason)"))
+        }
+    }
+
+    private mutating func validate(reportsExposure: Bool) {
+        let validation = GroupValidation(archives, reportsExposure: reportsExposure)
+        errorsOfArguments += validation.errorsOfPeers
+        findings = errorsOfArguments
         if !findings.isEmpty { isUsable = false }
         for (machine, found) in zip(plan.machines, validation.findingsOfNodeos) {
             guard let ini = nodeos[machine]?.ini else { continue }
@@ -202,7 +253,7 @@ public struct GroupSetup {
         }
         let first = plan.guarded.first ?? plan.machines[0]
         lines += ["", "group.yaml for \(first.address.host):"]
-        lines += plan.configuration(of: first, beside: nodeos[first]).split(
+        lines += (archives.first { $0.machine == first }?.text(of: MachineArchive.groupFile) ?? "").split(
             separator: "\n", omittingEmptySubsequences: false
         )
         .dropLast().map { $0.isEmpty ? "" : "  \($0)" }
@@ -230,10 +281,6 @@ public struct GroupSetup {
             }
             return old
         }
-    }
-
-    func serviceRecord(of machine: GroupPlan.Machine) -> ServiceRecord? {
-        services[machine.name].map { ServiceRecord(nodeos: $0, turn: machine == producer ? oldProducer?.turn : nil) }
     }
 
     func steps(in folder: String) -> [SetupStep] {

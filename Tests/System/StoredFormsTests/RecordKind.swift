@@ -62,7 +62,7 @@ enum RecordKind: String, CaseIterable {
         case .archive, .removedArchive: return Self.describe(try MachineArchive(reading: file.path))
         case .configuration: return try json(PeerFiles.read(file.path, selfID: nil).0.shown)
         case .generated: return try json(GeneratedFile(bytes: Array(Data(contentsOf: file))))
-        case .join: return try json(JoinRecord.decoded(Array(Data(contentsOf: file))))
+        case .join: return try json(JSONDecoder().decode(JoinRecord.self, from: Data(contentsOf: file)))
         case .service: return try json(ServiceRecord.read(in: folder))
         case .start: return try json(trustedRecord(at: "\(folder)/\(StartRecord.file)", remedy: "") as StartRecord?)
         case .pendingRestore: return try json(PendingRestore.read(in: folder))
@@ -121,7 +121,7 @@ enum RecordKind: String, CaseIterable {
             let name: String = (archive.groupName.map { "\($0)/" } ?? "") + entry.name
             files[name] = .string(String(StoredForm.digest(entry.bytes).prefix(16)))
         }
-        if archive.hasNodeos { #expect(archive.service != nil) }
+        if archive.hasNodeos { #expect(archive.record != nil) }
         return ["machine": .string(archive.machine.name), "files": .object(files)]
     }
 

@@ -32,6 +32,11 @@ public struct CertificateAuthority: Sendable {
         return bytes
     }
 
+    /// For an archive.
+    func certificateEntry() throws(CommandError) -> Tar.Entry {
+        Tar.Entry(name: "tls/ca.pem", bytes: try read("ca.pem"), access: .everybody)
+    }
+
     /// Creates the authority itself.
     func create() throws(CommandError) {
         let key = Certificate.PrivateKey(P256.Signing.PrivateKey())

@@ -25,15 +25,13 @@ public struct FolderChange {
     /// The archives before the change.
     private var former: [MachineArchive] = []
     private var new: [GroupPlan.Machine] = []
-    private var record: SetupRecord?
     var summary: [String] = []
     /// The commands that bring the change to the machines.
     var steps: [SetupStep] = []
     /// The machines that the command has named, new or not.
     var named: [GroupPlan.Machine] = []
-    var policy: PolicyProposal?
+    var finalizers: FinalizerKeys = FinalizerKeys()
     var running: RunningGroup = RunningGroup()
-    var springUtil = SpringUtil()
     /// Set these before a change of machines or regions. The last one is for the machines that such a change names.
     public var queue: QueuePlan?
     public var admitsRemoteClients = false
@@ -43,7 +41,7 @@ public struct FolderChange {
 
     public init(_ folder: SetupFolder) throws(CommandError) {
         self.folder = folder
-        record = try SetupRecord.read(in: folder.path)
+        finalizers.formerThirdPlace = try? InputFile(reading: folder.authority.file(PolicyProposal.thirdPlaceFile)).text
         for name in try folder.peerNames() where access("\(folder.path)/\(name).tar", F_OK) == 0 {
             archives.append(try MachineArchive(reading: "\(folder.path)/\(name).tar"))
         }
@@ -67,8 +65,6 @@ public struct FolderChange {
             (order.firstIndex(of: machine.region) ?? order.count, machine.id)
         }
         archives.sort { place($0.machine) < place($1.machine) }
-        // In a stored folder, a file of an added region can name the key of another machine.
-        for index in archives.indices { archives[index].nameOwnFinalizerKey() }
         former = archives
     }
 
@@ -84,13 +80,9 @@ public struct FolderChange {
     }
 
     private var installation: InstallationSteps {
-        let services = archives.filter(\.hasNodeos).map { ($0.machine.name, service(of: $0.machine)) }
+        let services = archives.filter(\.hasNodeos).map { ($0.machine.name, $0.service) }
         return InstallationSteps(
             plan: plan, services: Dictionary(services) { $1 })
-    }
-
-    func service(of machine: GroupPlan.Machine) -> NodeosService {
-        record?.services[machine.name] ?? .unseen
     }
 
     /// Reads the file of `--token-file`. The peer checks the form of its tokens when it starts.
@@ -196,20 +188,12 @@ public struct FolderChange {
     public mutating func replaceFinalizerKey(of name: String) throws(CommandError) {
         guard let index = archives.firstIndex(where: { $0.machine.name == name }) else { throw noPeer(name) }
         guard archives[index].hasNodeos else { throw .usage("\(name) has no nodeos, so it needs no finalizer key") }
-        let (key, service) = (try finalizerKey(for: name), self.service(of: archives[index].machine))
-        archives[index].replaceFinalizerKeys(with: key, service)
+        try finalizers.replaceKey(in: &archives[index])
         summary = ["\(folder.path)/\(name).tar has a new finalizer key"]
         named = [archives[index].machine]
         steps = withFinalizerSteps(around: [
             copyStep(for: named), installation.preface, installation.step(for: named[0]),
         ])
-    }
-
-    /// - Parameter existing: the private key whose proof is wanted. Nil makes a new key.
-    func finalizerKey(for name: String, existing: String? = nil) throws(CommandError) -> FinalizerKeyPair {
-        do { return try springUtil.key(for: existing) } catch {
-            throw .badConfiguration("\(name) needs a finalizer key: \(error); run setup where Spring is installed")
-        }
     }
 
     private func noPeer(_ name: String) -> CommandError {
@@ -231,8 +215,7 @@ public struct FolderChange {
             [firewallStep] + installation(on: named)
             + groupStep("prodha region add \("\(wanted[0].region)=\(hosts)")", outside: wanted[0].region)
         proposePolicy()
-        steps =
-            (policy.map { start + $0.steps(in: folder.path) } ?? withFinalizerSteps(around: start)) + [hintForClients]
+        steps = (policySteps.isEmpty ? withFinalizerSteps(around: start) : start + policySteps) + [hintForClients]
         if former.contains(where: { $0.configuration.readTokenFile == nil }) {
             let text: String = "The older machines accept that token after: prodha setup --install ARCHIVE --services"
             steps[steps.count - 1].text.append(text)
@@ -270,7 +253,7 @@ public struct FolderChange {
         proposePolicy()
         // The old policy must still reach its threshold when the new one is set.
         steps =
-            [SetupStep(warning)] + (policy?.steps(in: folder.path) ?? []) + leaving.map(stop)
+            [SetupStep(warning)] + policySteps + leaving.map(stop)
             + groupStep("prodha region remove \(name)", outside: name)
     }
 
@@ -291,28 +274,9 @@ public struct FolderChange {
 
     private var hintForClients: SetupStep { SetupStep([PrometheusFiles(plan: plan).hint(in: folder.path)]) }
 
-    /// Only for a group that makes all blocks, and has a finalizer key for each nodeos.
-    mutating func proposePolicy() {
-        let guarded = archives.filter(\.hasNodeos)
-        guard guarded.allSatisfy({ $0.finalizer != nil && $0.configuration.nodeos.producers == .all }), !guarded.isEmpty
-        else {
-            return
-        }
-        if let doubt = guarded.lazy.compactMap(doubtAboutFinalizerKey).first {
-            return summary.append("no finalizer policy is proposed, because \(doubt); see private-chain.md")
-        }
-        let earlier = (try? folder.authority.read(PolicyProposal.thirdPlaceFile)).map {
-            String(decoding: $0, as: UTF8.self)
-        }
-        policy = try? PolicyProposal(
-            guarded.map { ($0.machine, try springUtil.key(for: $0.finalizer?.data)) },
-            gates: guarded.compactMap(\.publicGate),
-            earlierFile: earlier, tool: springUtil)
-    }
-
     private func stop(_ archive: MachineArchive) -> SetupStep {
         let machine = archive.machine
-        let stop = archive.hasNodeos ? service(of: machine).stop : nil
+        let stop = archive.hasNodeos ? archive.service.stop : nil
         let remarks = archive.hasNodeos && stop == nil ? ["Stop its nodeos, too."] : []
         return SetupStep(
             ["On \(machine.address.host), if it still runs:"] + remarks, on: machine,
@@ -344,14 +308,12 @@ public struct FolderChange {
         var machine = wanted
         if !machine.isPortGiven { machine.address.port = model.machine.address.port }
         var copy = model.copy(for: machine)
-        let service = service(of: model.machine)
         if copy.hasNodeos, archives.contains(where: { $0.finalizer != nil }) {
-            do { copy.replaceFinalizerKeys(with: try finalizerKey(for: machine.name), service) } catch {
+            do { try finalizers.replaceKey(in: &copy) } catch {
                 // The copy would activate its model's key. Without that setting, the steps tell the operator to add one.
                 guard model.configuration.nodeos.finalizer == nil else { throw error }
             }
         }
-        if copy.hasNodeos { record?.services[machine.name] = service }
         archives.insert(
             copy, at: archives.lastIndex { $0.machine.region == machine.region }.map { $0 + 1 } ?? archives.count)
         new.append(machine)
@@ -365,7 +327,7 @@ public struct FolderChange {
             "A new nodeos needs the chain. When all peers run, and it has none or another one, run there: prodha reinit"
                 + "\(plan.configOption)",
         ]
-        if guarded.contains(where: { $0.finalizer != nil && !service(of: $0.machine).seesNewFolders }) {
+        if guarded.contains(where: { $0.finalizer != nil && !$0.service.seesNewFolders }) {
             hints.append(
                 "Check that its finalizers-dir is outside its data directory, and mounted if it is in a container.")
         }
@@ -384,7 +346,7 @@ public struct FolderChange {
             return start
         }
         let keys = archives.filter { named.contains($0.machine) && $0.hasNodeos }.map(finalizerStep).uniqued()
-        let isSole = archives.contains { $0.hasNodeos && $0.configuration.nodeos.producers == .all }
+        let isSole = archives.contains { $0.hasNodeos && $0.producers == nil }
         guard isSole else { return keys + start }
         let risk =
             "With Savanna, finality survives the loss of a region only with a finalizer in a third place: see private-chain.md."
@@ -395,12 +357,12 @@ public struct FolderChange {
         guard let own = archive.finalizer else {
             return SetupStep(["With Savanna, give each new nodeos a finalizer key of its own."])
         }
-        let key = try? springUtil.key(for: own.data)
-        if let key, case .only(let names) = archive.configuration.nodeos.producers, names.count == 1,
-            let account = names.first
+        if let names = archive.producers, names.count == 1,
+            let step = try? finalizers.registration(of: archive, for: names[0])
         {
-            return FinalizerKeys.registration(of: key, on: archive.machine, account: account, isNew: true)
+            return step
         }
+        let key: FinalizerKeyPair? = try? finalizers.key(of: archive)
         return SetupStep(
             ["Tell the chain the finalizer key of \(archive.machine.address.host):", own.publicKey, key?.proof]
                 .compactMap(\.self))
@@ -426,7 +388,7 @@ public struct FolderChange {
         var notes: [SetupNote] = []
         for (name, owner) in [(MachineArchive.tokenFile, "operator"), (PrometheusFiles.peersToken, "prometheus")] {
             let given: [UInt8]? = name == MachineArchive.tokenFile ? tokenFile.map { Array($0.text.utf8) } : nil
-            let fresh: [UInt8] = Array("\(owner) \(SetupFolder.newToken())\n".utf8)
+            let fresh: [UInt8] = SetupFolder.newTokenEntry(name, for: owner).bytes
             for index in archives.indices where archives[index].text(of: name) != nil {
                 let machine: GroupPlan.Machine = archives[index].machine
                 let isNew: Bool = new.contains(machine)
@@ -471,8 +433,7 @@ public struct FolderChange {
             archives[index].describe(
                 in: own, gates: others, formerGates: formerGates,
                 outside: (new.contains(machine) ? outside : []) + (named.contains(machine) ? outsideNodes : []))
-            archives[index].put(
-                .init(name: "tls/ca.pem", bytes: try folder.authority.read("ca.pem"), access: .everybody))
+            archives[index].put(try folder.authority.certificateEntry())
         }
         try GroupValidation.require(archives, replacing: former)
         let readers: Tar.Entry? = plan.hasReaderToken ? try folder.readerToken(isDryRun: isDryRun) : nil
@@ -489,19 +450,7 @@ public struct FolderChange {
             isChanged: !archives.isEmpty, isDryRun: isDryRun, directory: folder.path, machines: plan.machines,
             summary: summary, notes: notes, steps: steps)
         guard !isDryRun else { return report }
-        try record?.write(in: folder.path)
-        try PrometheusFiles(plan: plan).write(to: folder.authority)
-        if let text = policy?.thirdPlaceText {
-            try NewFile.update(folder.authority.file(PolicyProposal.thirdPlaceFile), Array(text.utf8))
-        }
-        for var archive in archives.reversed() {
-            if new.contains(archive.machine) {
-                try folder.authority.enroll(archive.machine)
-                let days = CertificateAuthority.defaultPeerDays
-                for entry in try folder.authority.issue(archive.machine.name, days: days) { archive.put(entry) }
-            }
-            try folder.pack(archive.entries, "\(archive.machine.name).tar")
-        }
+        try folder.store(archives, new: new, of: plan, finalizers.policy)
         for file in removed.flatMap({ ["\($0.machine.name).tar", "\($0.machine.name).cnf"] }).map(folder.authority.file)
         {
             guard rename(file, file + Self.removedSuffix) == 0 || errno == ENOENT else {

@@ -7,14 +7,6 @@ import Configuration
 
 /// Checks the files of a group before they are written, as `prodha validate` would: each machine's pair, and all against each other.
 struct GroupValidation {
-    struct Files {
-        /// Like `east-2`.
-        var name: String
-        var group: String
-        /// Nil without a nodeos.
-        var nodeos: String?
-        var generated: GeneratedFile = GeneratedFile()
-    }
 
     /// Those with which a peer would not run, or would not fit the others.
     private(set) var errorsOfPeers: [Diagnostic] = []
@@ -22,13 +14,8 @@ struct GroupValidation {
     private(set) var findingsOfNodeos: [[Diagnostic]] = []
 
     /// - Parameter reportsExposure: false if the operator has accepted a producer API on the network.
-    init(_ machines: [Files], reportsExposure: Bool = true) {
-        let results = machines.map {
-            ConfigurationLoader.load(
-                bytes: Array($0.group.utf8), file: "\($0.name)/\(MachineArchive.groupFile)", generated: $0.generated,
-                environment: [:],
-                purpose: .tool)
-        }
+    init(_ machines: [MachineArchive], reportsExposure: Bool = true) {
+        let results: [LoadResult] = machines.map { MachineArchive.load($0.entries, in: $0.machine.name) }
         // A new machine's list also has the member that it replaces, which the other regions' lists have lost.
         let differences: [Diagnostic] = CrossCheck.findings(results).filter { $0.key != "regions" }
         // Most errors come from the arguments, which are the same for all machines.
@@ -37,28 +24,19 @@ struct GroupValidation {
         var check = NodeosConfigCheck()
         check.reportsExposure = reportsExposure
         findingsOfNodeos = zip(machines, results).map { machine, result in
-            guard let text = machine.nodeos, var peer = result.configuration else { return [] }
+            guard let text = machine.nodeosText, var peer = result.configuration else { return [] }
             // These files are not in place yet, and those of an earlier setup must not be taken for them.
             peer.nodeos.signer?.secretFile = nil
             if peer.nodeos.p2p?.keyFile != nil { peer.nodeos.p2p?.keyFile = "" }
             return check.findings(
-                in: Array(text.utf8), file: "\(machine.name)/\(MachineArchive.nodeosFile)", beside: peer)
+                in: Array(text.utf8), file: "\(machine.machine.name)/\(MachineArchive.nodeosFile)", beside: peer)
         }
     }
 
     /// Throws unless the archives may replace the former ones. An error in nodeos's options that those have, too, was accepted
     /// when the folder was made.
     static func require(_ archives: [MachineArchive], replacing former: [MachineArchive]) throws(CommandError) {
-        func validation(_ all: [MachineArchive]) -> Self {
-            Self(
-                all.map {
-                    Files(
-                        name: $0.machine.name, group: $0.text(of: MachineArchive.groupFile) ?? "",
-                        nodeos: $0.nodeosText, generated: $0.generated
-                    )
-                })
-        }
-        let (old, new) = (validation(former), validation(archives))
+        let (old, new): (Self, Self) = (Self(former), Self(archives))
         let accepted = Set(old.errorsOfNodeos.map(\.key))
         let errors = new.errorsOfPeers + new.errorsOfNodeos.filter { !accepted.contains($0.key) }
         guard errors.isEmpty else {

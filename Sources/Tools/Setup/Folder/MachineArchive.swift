@@ -2,6 +2,7 @@
 
 import CommandKit
 import Configuration
+import FoundationEssentials
 import Keys
 import POSIX
 import Vocabulary
@@ -12,7 +13,7 @@ struct MachineArchive {
     static let nodeosFile = "nodeos.ini"
     static let tokenFile: String = "operator.token"
     static let generatedFile: String = GeneratedFile.path(beside: groupFile)
-    private static let secretFile = "signer.secret"
+    static let secretFile = "signer.secret"
 
     /// Without the folder of a named group.
     private(set) var entries: [Tar.Entry]
@@ -34,7 +35,8 @@ struct MachineArchive {
         for index in entries.indices { entries[index].name = String(entries[index].name.dropFirst(folder.count)) }
         self.entries = entries.filter { !$0.name.isEmpty }
         guard groupName.map(UsualFile.isGroupName) ?? true, !entries.contains(where: { $0.name.contains("..") }),
-            let configuration = Self.parsed(self.entries), let peer = configuration.selfPeer
+            Self.generated(in: self.entries) != nil, let configuration = Self.load(self.entries).configuration,
+            let peer = configuration.selfPeer
         else { throw foreign }
         self.configuration = configuration
         machine = GroupPlan.Machine(
@@ -42,12 +44,28 @@ struct MachineArchive {
             isWitness: peer.isWitness, joins: configuration.joins)
     }
 
-    private static func parsed(_ entries: [Tar.Entry]) -> Configuration? {
-        guard let group = entries.first(where: { $0.name == groupFile }), let generated = generated(in: entries)
-        else { return nil }
-        return ConfigurationLoader.load(
-            bytes: group.bytes, file: groupFile, generated: generated, environment: [:], purpose: .tool
-        ).configuration
+    /// That of a new group, still without its certificate. The findings of an error follow from the arguments.
+    init(of machine: GroupPlan.Machine, in plan: GroupPlan, beside nodeos: GuardedNodeos?) throws(CommandError) {
+        let group: [UInt8] = Array(plan.configuration(of: machine, beside: nodeos).utf8)
+        // Without an entry of its own, a strict umask of root would keep the daemon out of `tls`.
+        entries =
+            [
+                .init(name: Self.groupFile, bytes: group, access: .everybody),
+                .init(name: "tls/", bytes: [], access: .folder),
+            ]
+            + (plan.queue?.files(of: machine) ?? []) + (nodeos?.files ?? [])
+        let result: LoadResult = Self.load(entries, in: machine.name)
+        guard let configuration = result.configuration else {
+            throw .badConfiguration("", findings: result.diagnostics)
+        }
+        (self.configuration, self.machine, groupName) = (configuration, machine, plan.name)
+    }
+
+    /// - Parameter folder: for the findings.
+    static func load(_ entries: [Tar.Entry], in folder: String = "") -> LoadResult {
+        ConfigurationLoader.load(
+            bytes: entries.first { $0.name == groupFile }?.bytes ?? [], file: "\(folder)/\(groupFile)",
+            generated: generated(in: entries) ?? GeneratedFile(), environment: [:], purpose: .tool)
     }
 
     /// Nil if it is damaged.
@@ -72,7 +90,7 @@ struct MachineArchive {
     private mutating func edit(_ name: String, _ change: (String) -> String) {
         guard let index = entries.firstIndex(where: { $0.name == name }), let old = text(of: name) else { return }
         entries[index].bytes = Array(change(old).utf8)
-        if name == Self.groupFile { configuration = Self.parsed(entries) ?? configuration }
+        if name == Self.groupFile { configuration = Self.load(entries).configuration ?? configuration }
     }
 
     var nodeosText: String? { text(of: Self.nodeosFile) }
@@ -92,12 +110,22 @@ struct MachineArchive {
         nodeosText.flatMap { NodeosConfigFile.options(in: $0).finalizerProviders.first }
     }
 
+    var finalizerKey: FinalizerKey? { finalizer.flatMap { FinalizerKey(text: $0.publicKey) } }
+
+    /// Nil if the group makes all blocks.
+    var producers: [String]? { if case .only(let names) = configuration.nodeos.producers { names } else { nil } }
+
     var signingKeys: [KeyChange.Key] { configuration.nodeos.signer?.keys ?? [] }
-    var service: ServiceRecord? { text(of: ServiceRecord.file).flatMap { ServiceRecord.decoded(Array($0.utf8)) } }
+    var record: ServiceRecord? { decoded(ServiceRecord.file) }
+    var service: NodeosService { record?.nodeos ?? .unseen }
+
+    private func decoded<Record: Decodable>(_ name: String) -> Record? {
+        text(of: name).flatMap { try? JSONDecoder().decode(Record.self, from: Data($0.utf8)) }
+    }
 
     /// Set on a machine that `--add-peer` has made, until the group is known to have finished that change.
     var join: JoinRecord? {
-        get { text(of: JoinRecord.file).flatMap { JoinRecord.decoded(Array($0.utf8)) } }
+        get { decoded(JoinRecord.file) }
         set { if let newValue { put(newValue.entry) } else { entries.removeAll { $0.name == JoinRecord.file } } }
     }
 
@@ -108,7 +136,7 @@ struct MachineArchive {
         generated.changeKeys(from: signer.keys, to: keys)
         if keys != signer.keys {
             new.put(.init(name: Self.generatedFile, bytes: Array(generated.text.utf8), access: .everybody))
-            new.configuration = Self.parsed(new.entries) ?? configuration
+            new.configuration = Self.load(new.entries).configuration ?? configuration
         }
         new.edit(Self.nodeosFile) { ProviderLines($0).text(after: change, gate: signer.listen) }
         let unused = signer.keys.filter { !keys.contains($0) }.compactMap(\.file?.lastPathPart)
@@ -123,11 +151,12 @@ struct MachineArchive {
         entries.elementsEqual(other.entries) { $0.name == $1.name && $0.bytes == $1.bytes }
     }
 
-    mutating func replaceFinalizerKeys(with key: FinalizerKeyPair, _ service: NodeosService) {
-        let rest: String = Self.linesWithoutFinalizerKeys(of: nodeosText ?? "").map(String.init).joinedLines
+    mutating func replaceFinalizerKeys(with key: FinalizerKeyPair) {
+        let rest: String = Self.withoutFinalizerKeys(nodeosText ?? "")
         let text: String = adding(finalizer: key.provider, to: rest, service)
         edit(Self.nodeosFile) { _ in text }
-        nameOwnFinalizerKey()
+        guard let activated = configuration.nodeos.finalizer?.finalizerKey else { return }
+        edit(Self.groupFile) { $0.replacing(activated, with: key.publicKey) }
     }
 
     /// The text of this machine's `config.ini` with a key that has never voted, and with a folder for its votes.
@@ -144,28 +173,19 @@ struct MachineArchive {
     /// - Parameter privateKey: that of the permission.
     mutating func addActivation(account: String, permission: String, privateKey: String) {
         guard let own = finalizer?.publicKey else { return }
-        let block: [String] = FinalizerKeys.Activation(account: account, permission: permission)
-            .block(finalizerKey: own, in: UsualFile.groupFolder(groupName))
+        let block: [String] = [
+            "  finalizer:", "    finalizer_key: \(own)", "    account: \(quoted(account))",
+            "    permission: \(quoted(permission))",
+            "    key_file: \(UsualFile.groupFolder(groupName))/\(FinalizerKeys.permissionKeyFile)",
+        ]
         edit(Self.groupFile) { $0.replacing("\nnodeos:\n", with: "\nnodeos:\n" + block.joinedLines) }
-        put(.init(name: FinalizerKeys.Activation.keyFile, bytes: Array("\(privateKey)\n".utf8), access: .daemon))
+        put(.init(name: FinalizerKeys.permissionKeyFile, bytes: Array("\(privateKey)\n".utf8), access: .daemon))
     }
 
-    private static func linesWithoutFinalizerKeys(of text: String) -> [Substring] {
-        let finalizers = Set(
-            NodeosConfigFile.options(in: text)["signature-provider"]
-                .filter { NodeosSignatureProvider($0.value)?.isFinalizer == true }.map(\.line))
-        let lines = text.split(separator: "\n", omittingEmptySubsequences: false).dropLast().enumerated()
-        return lines.filter { !finalizers.contains($0.offset + 1) }.map(\.element)
-    }
-
-    /// Makes the peer activate the key of its own nodeos.
-    mutating func nameOwnFinalizerKey() {
-        let own = NodeosConfigFile.options(in: nodeosText ?? "").finalizerProviders.compactMap {
-            FinalizerKey(text: $0.publicKey)?.description
-        }
-        guard let named = configuration.nodeos.finalizer?.finalizerKey, !own.contains(named), let key = own.first
-        else { return }
-        edit(Self.groupFile) { $0.replacing(named, with: key) }
+    private static func withoutFinalizerKeys(_ text: String) -> String {
+        var ini: EditedINI = EditedINI(text, file: "")
+        ini.remove(ini.options["signature-provider"].filter { NodeosSignatureProvider($0.value)?.isFinalizer == true })
+        return ini.text
     }
 
     /// Where the group's other gates connect to this machine's.
@@ -191,18 +211,14 @@ struct MachineArchive {
             }
             return copy
         }
-        if var nodeos = service?.nodeos {
+        if var nodeos = record?.nodeos {
             nodeos.user = nil
             copy.put(ServiceRecord(nodeos: nodeos).entry)
         }
-        let (secret, former) = (SigningSecret(), text(of: Self.secretFile)?.filter { !$0.isNewline })
-        copy.edit(Self.secretFile) { _ in "\(secret.text)\n" }
-        copy.edit(Self.nodeosFile) { text in
-            Self.linesWithoutFinalizerKeys(of: text).map { line in
-                guard line.hasPrefix("signature-provider"), let former else { return String(line) }
-                return String(line.replacing(former, with: secret.text))
-            }.joinedLines
-        }
+        guard let former = text(of: Self.secretFile)?.trimmed else { return copy }
+        let secret: String = SigningSecret().text
+        copy.edit(Self.secretFile) { _ in "\(secret)\n" }
+        copy.edit(Self.nodeosFile) { Self.withoutFinalizerKeys($0).replacing(former, with: secret) }
         return copy
     }
 

@@ -26,12 +26,7 @@ struct PrometheusFiles {
     func write(to folder: CertificateAuthority) throws(CommandError) {
         if plan.isAPIOpen { try NewFile.update(folder.file(Self.authority), try folder.read("ca.pem")) }
         try NewFile.update(folder.file(Self.rules), Array(Self.rulesText.utf8))
-        // Without a token, Prometheus can ask only the region of the machine that it runs on.
-        let scraped = plan.hasReaderToken ? [plan.regions] : plan.regions.map { [$0] }
-        for (index, regions) in scraped.enumerated() {
-            let name = index == 0 ? "prometheus.yaml" : "prometheus-\(regions[0].name).yaml"
-            try NewFile.update(folder.file(name), Array(configuration(of: regions.flatMap(\.machines)).utf8))
-        }
+        try NewFile.update(folder.file("prometheus.yaml"), Array(configuration(of: plan.machines).utf8))
     }
 
     /// Prometheus's copy of the authority's certificate follows a renewal.

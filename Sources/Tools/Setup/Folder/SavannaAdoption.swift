@@ -7,86 +7,63 @@ import Keys
 import Vocabulary
 
 extension FolderChange {
-    private static let usualPermission: String = "finkeys"
 
-    /// `prodha setup --savanna`: gives each nodeos that lacks one a finalizer key. Among other producers, each peer also gets
-    /// the key of a permission with which it activates that. A repetition makes no key, and prints the same steps.
-    public mutating func adoptSavanna(permission: String?) throws(CommandError) {
-        let guarded: [Int] = archives.indices.filter { archives[$0].hasNodeos }
-        guard let first = guarded.first else { throw .usage("no machine of \(folder.path) has a nodeos") }
-        let producers: [String]? =
-            if case .only(let names) = archives[first].configuration.nodeos.producers { names } else { nil }
-        if let obstacle = FinalizerKeys.obstacle(producers: producers, permission: permission) {
+    /// `prodha setup --savanna`. A repetition makes no key, and prints the same steps.
+    public mutating func adoptSavanna(permission wanted: String?) throws(CommandError) {
+        guard let first = archives.first(where: \.hasNodeos) else {
+            throw .usage("no machine of \(folder.path) has a nodeos")
+        }
+        if let obstacle = FinalizerKeys.obstacle(producers: first.producers, permission: wanted) {
             throw .usage(obstacle)
         }
-        if let doubt = archives.lazy.compactMap(doubtAboutFinalizerKey).first {
-            throw .badConfiguration("\(doubt); follow \"Rotate the finalizer keys\" in security.md instead")
+        // Where a peer is silent, `--install --savanna` compares the archive's key with the machine's.
+        if let stale = archives.first(where: { hasCurrentFinalizerKey($0) == false }) {
+            throw .badConfiguration(
+                "the nodeos of \(stale.machine.name) votes with a finalizer key that its archive does not have; follow \"Rotate the finalizer keys\" in security.md instead"
+            )
         }
-        for index in guarded where archives[index].finalizer == nil {
-            let machine: GroupPlan.Machine = archives[index].machine
-            archives[index].replaceFinalizerKeys(with: try finalizerKey(for: machine.name), service(of: machine))
+        let permission: String =
+            first.configuration.nodeos.finalizer?.permission ?? wanted ?? FinalizerKeys.usualPermission
+        guard wanted ?? permission == permission else {
+            throw .usage("the archives have the permission \(permission) already; leave out --finalizer-permission")
         }
-        named = guarded.map { archives[$0].machine }
+        try finalizers.adopt(in: &archives, permission: permission)
+        named = plan.guarded
         summary = ["each nodeos has a finalizer key in \(folder.path)"]
         let installations: [SetupStep] = named.map {
             SetupStep(["On \($0.address.host):"], on: $0, ["prodha setup --install \($0.name).tar --savanna"])
         }
         let restart: SetupStep = SetupStep(
             ["On any one machine:"], on: named[0], ["prodha restart --all\(plan.configOption)"])
-        // A peer's checks want its key registered when it starts, but a policy may only get keys that vote already.
-        if let account = producers?.first {
-            let registration: [SetupStep] = try addActivations(for: account, permission: permission, on: guarded)
-            steps = [copyStep(for: named)] + installations + registration + [restart]
-        } else {
-            proposePolicy()
-            guard let policy else {
-                throw .badConfiguration("the policy needs spring-util; run setup where Spring is installed")
-            }
-            steps = [copyStep(for: named)] + installations + [restart] + policy.steps(in: folder.path)
-        }
+        steps = [copyStep(for: named)] + installations + finalizers.registration + [restart] + policySteps
     }
 
-    /// Returns the steps for the wallet.
-    private mutating func addActivations(for account: String, permission wanted: String?, on guarded: [Int])
-        throws(CommandError) -> [SetupStep]
-    {
-        let model: MachineArchive? = archives.first { $0.configuration.nodeos.finalizer != nil }
-        let permission: String =
-            model?.configuration.nodeos.finalizer?.permission ?? wanted ?? Self.usualPermission
-        guard wanted ?? permission == permission else {
-            throw .usage("the archives have the permission \(permission) already; leave out --finalizer-permission")
+    var policySteps: [SetupStep] { finalizers.policy?.steps(in: folder.path) ?? [] }
+
+    /// After a change of regions. Only for a group that makes all blocks, and has a finalizer key for each nodeos.
+    mutating func proposePolicy() {
+        let guarded: [MachineArchive] = archives.filter(\.hasNodeos)
+        guard !guarded.isEmpty, guarded.allSatisfy({ $0.finalizer != nil && $0.producers == nil }) else { return }
+        if let unproven = guarded.first(where: { !named.contains($0.machine) && hasCurrentFinalizerKey($0) != true }) {
+            return summary.append(
+                "no finalizer policy is proposed, because \(unproven.machine.name) has not shown that it votes with its archive's key; for one, run prodha setup --savanna afterwards"
+            )
         }
-        let secret: String = model?.text(of: FinalizerKeys.Activation.keyFile)?.trimmed ?? NewKey().privateText
-        guard let publicKey = try? PrivateKey(text: secret).publicKey else {
-            throw .badConfiguration("the archives' \(FinalizerKeys.Activation.keyFile) is damaged; copy them back")
-        }
-        var steps: [SetupStep] = []
-        for index in guarded {
-            if archives[index].configuration.nodeos.finalizer == nil {
-                archives[index].addActivation(account: account, permission: permission, privateKey: secret)
-            }
-            let key: FinalizerKeyPair = try finalizerKey(
-                for: archives[index].machine.name, existing: archives[index].finalizer?.data)
-            steps.append(
-                FinalizerKeys.registration(of: key, on: archives[index].machine, account: account, isNew: false))
-        }
-        return steps + [FinalizerKeys.Activation.step(account: account, permission: permission, publicKey: publicKey)]
+        try? finalizers.proposePolicy(for: guarded)
     }
 
-    /// An operator replaces a finalizer key in the machine's `config.ini`, and the archive keeps the retired one. Nil unless
-    /// the running nodeos's last vote was only with other keys than the archive's.
-    func doubtAboutFinalizerKey(of archive: MachineArchive) -> String? {
-        let machine: GroupPlan.Machine = archive.machine
+    /// An operator replaces a finalizer key in the machine's `config.ini`, and the archive keeps the retired one. False if the
+    /// running nodeos's last vote was only with other keys than the archive's. Nil if its peer does not answer.
+    private func hasCurrentFinalizerKey(_ archive: MachineArchive) -> Bool? {
         let status: StatusDocument? = running.statuses.first {
-            $0.peer.region == machine.region && $0.peer.id == machine.id
+            ($0.peer.region, $0.peer.id) == (archive.machine.region, archive.machine.id)
         }
-        let votes: [StatusDocument.Finalizer] = status?.nodeos?.finalizers ?? []
+        guard let nodeos = status?.nodeos else { return nil }
+        let votes: [StatusDocument.Finalizer] = nodeos.finalizers
         let latest: UInt32? = votes.map(\.lastVoteBlockNum).max()
-        let voting: [FinalizerKey] = votes.filter { $0.lastVoteBlockNum == latest }.compactMap {
-            FinalizerKey(text: $0.publicKey)
-        }
-        let own: FinalizerKey? = archive.finalizer.flatMap { FinalizerKey(text: $0.publicKey) }
-        return voting.isEmpty || own.map(voting.contains) == true
-            ? nil : "the nodeos of \(machine.name) votes with a finalizer key that its archive does not have"
+        return votes.isEmpty
+            || votes.contains {
+                $0.lastVoteBlockNum == latest && FinalizerKey(text: $0.publicKey) == archive.finalizerKey
+            }
     }
 }

@@ -77,40 +77,38 @@ public struct SetupFolder: Sendable {
             let prefix = setup.request.files.count == 1 ? "" : "\(setup.plan.guarded[index].name)-"
             try NewFile.write(authority.file(prefix + Self.originalSuffix), Array(original.text.utf8))
         }
-        let secret = Self.newToken()
-        let readerToken = setup.plan.hasReaderToken ? try readerToken(isDryRun: false) : nil
-        if let text = setup.finalizers.policy?.thirdPlaceText {
-            try NewFile.write(authority.file(PolicyProposal.thirdPlaceFile), Array(text.utf8))
+        var shared: [Tar.Entry] = [
+            try authority.certificateEntry(), Self.newTokenEntry(MachineArchive.tokenFile, for: "operator"),
+        ]
+        if setup.plan.hasReaderToken { shared.append(try readerToken(isDryRun: false)) }
+        var archives: [MachineArchive] = setup.archives
+        for index in archives.indices { for entry in shared { archives[index].put(entry) } }
+        try store(archives, new: setup.plan.machines, of: setup.plan, setup.finalizers.policy)
+    }
+
+    /// Writes these archives, and the files that follow from the plan. The new machines get their certificates.
+    func store(_ archives: [MachineArchive], new: [GroupPlan.Machine], of plan: GroupPlan, _ policy: PolicyProposal?)
+        throws(CommandError)
+    {
+        try PrometheusFiles(plan: plan).write(to: authority)
+        if let text = policy?.thirdPlaceText {
+            try NewFile.update(authority.file(PolicyProposal.thirdPlaceFile), Array(text.utf8))
         }
-        try PrometheusFiles(plan: setup.plan).write(to: authority)
-        let root = try authority.read("ca.pem")
-        for machine in setup.plan.machines {
-            let nodeos = setup.nodeos[machine]
-            try authority.enroll(machine)
-            var items: [Tar.Entry] = [
-                .init(
-                    name: "group.yaml", bytes: Array(setup.plan.configuration(of: machine, beside: nodeos).utf8),
-                    access: .everybody),
-                .init(name: MachineArchive.tokenFile, bytes: Array("operator \(secret)\n".utf8), access: .daemon),
-                // Without an entry of its own, a strict umask of root would keep the daemon out.
-                .init(name: "tls/", bytes: [], access: .folder),
-                .init(name: "tls/ca.pem", bytes: root, access: .everybody),
-            ]
-            items += [readerToken].compactMap(\.self) + (setup.plan.queue?.files(of: machine) ?? [])
-            items += try authority.issue(machine.name, days: CertificateAuthority.defaultPeerDays)
-            if let nodeos {
-                // It has the signature gate's secret.
-                items.append(.init(name: "nodeos.ini", bytes: Array(nodeos.text.utf8), access: .unpacker))
-                items += nodeos.secretFiles.map {
-                    .init(name: $0.name, bytes: Array("\($0.key)\n".utf8), access: .daemon)
-                }
+        for var archive in archives.reversed() {
+            if new.contains(archive.machine) {
+                try authority.enroll(archive.machine)
+                let days: Int = CertificateAuthority.defaultPeerDays
+                for entry in try authority.issue(archive.machine.name, days: days) { archive.put(entry) }
             }
-            if let record = setup.serviceRecord(of: machine) { items.append(record.entry) }
-            try pack(items, "\(machine.name).tar")
+            try pack(archive.entries, "\(archive.machine.name).tar")
         }
     }
 
-    static func newToken() -> String {
+    static func newTokenEntry(_ name: String, for owner: String) -> Tar.Entry {
+        Tar.Entry(name: name, bytes: Array("\(owner) \(newToken())\n".utf8), access: .daemon)
+    }
+
+    private static func newToken() -> String {
         var random = SystemRandomNumberGenerator()
         return Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
     }
@@ -135,8 +133,7 @@ public struct SetupFolder: Sendable {
     /// Creates a new key and certificate for a peer, and returns the path of an archive with them and the authority's
     /// certificate. The peer's whole archive gets them, too.
     public func renew(_ name: String, days: Int) throws(CommandError) -> String {
-        var pair = try authority.issue(name, days: days)
-        pair.append(.init(name: "tls/ca.pem", bytes: try authority.read("ca.pem"), access: .everybody))
+        let pair = try authority.issue(name, days: days) + [authority.certificateEntry()]
         if access(authority.file("\(name).tar"), F_OK) == 0 {
             var whole = try MachineArchive(reading: authority.file("\(name).tar"))
             for entry in pair { whole.put(entry) }

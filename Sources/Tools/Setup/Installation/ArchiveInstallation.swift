@@ -101,7 +101,7 @@ public enum ArchiveInstallation {
             ])
         if !kept.isEmpty { report.summary.append("kept \(enumeration(kept)), although the archive differs") }
         if !isDryRun, archive.hasNodeos, let file = service.configFile {
-            var entry: Tar.Entry = ServiceRecord(nodeos: service, turn: archive.service?.turn).entry
+            var entry: Tar.Entry = ServiceRecord(nodeos: service, turn: archive.record?.turn).entry
             entry.name = "\(folder)/\(entry.name)"
             try NewFile.update(entry.name, entry.bytes)
             try put(entry)
@@ -157,7 +157,7 @@ public enum ArchiveInstallation {
         throws(CommandError) -> NodeosStart
     {
         guard archive.hasNodeos else { return try NodeosStart(NodeosHints()) }
-        let known: NodeosService = try (ServiceRecord.read(in: folder) ?? archive.service)?.nodeos ?? .unseen
+        let known: NodeosService = try (ServiceRecord.read(in: folder))?.nodeos ?? archive.service
         let start: NodeosStart = try NodeosStart(
             onThisMachine: hints, known: known, isOnlyChain: folder == UsualFile.folder)
         if let user = hints.user, start.service.account == nil {

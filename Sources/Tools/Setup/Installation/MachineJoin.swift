@@ -17,7 +17,6 @@ struct JoinRecord: Codable, Hashable {
 
     var entry: Tar.Entry { Tar.Entry(name: Self.file, bytes: recordJSON(self), access: .everybody) }
 
-    static func decoded(_ bytes: [UInt8]) -> Self? { try? JSONDecoder().decode(Self.self, from: Data(bytes)) }
 }
 
 /// The end of `prodha setup --install --start` on a new machine: waits until its peer has a vote, and then removes the member

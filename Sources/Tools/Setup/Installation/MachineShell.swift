@@ -9,8 +9,6 @@ import Vocabulary
 package enum MachineShell {
     /// For a command that only asks something. Any other may be waiting for nodeos, and has no limit.
     private static let questionTimeout = Duration.seconds(60)
-    /// In bytes. Further output is dropped.
-    private static let longestAnswer = 64 << 10
 
     /// Shows each command and its output on standard error, and stops at the first that fails.
     /// - Parameter meanwhile: is called again and again while one runs.
@@ -32,7 +30,7 @@ package enum MachineShell {
     }
 
     static func succeeds(_ command: ShellCommand) throws(CommandError) -> Bool {
-        try ask(command, environment: Invocation.current.environment) != nil
+        try ask(command) != nil
     }
 
     /// Nil if the command fails.
@@ -43,32 +41,20 @@ package enum MachineShell {
     }
 
     /// Throws if the command gives no answer, and returns nil if it fails.
-    private static func ask(_ command: ShellCommand, environment: [String: String]) throws(CommandError) -> String? {
-        let output: CapturedOutput
-        do { output = try CapturedOutput(maxBytes: longestAnswer) } catch {
-            throw .commandFailed("cannot run bash: \(error)")
-        }
-        let child = try start(
-            command, environment: environment, output: output.stream,
+    static func ask(
+        _ command: ShellCommand, input: String = "", environment: [String: String] = Invocation.current.environment
+    ) throws(CommandError) -> String? {
+        let job: CapturedJob = try CapturedJob(
+            ["bash", "-c", command.description], isolation: .session, environment: environment,
             errors: Invocation.current.printsErrorsAsJSON ? .discarded : .descriptor(STDERR_FILENO))
-        let ending = child.wait(until: .now + questionTimeout, reading: output) { !Invocation.current.isStopped }
-        guard let ending else { throw .commandFailed("`\(command)` still runs, as process \(child.id)") }
-        return ending == .exit(0) ? output.text : nil
+        let deadline: ContinuousClock.Instant = .now + questionTimeout
+        let result: CapturedJob.Result = job.send(input.utf8).finish(while: {
+            .now < deadline && !Invocation.current.isStopped
+        })
+        guard job.hasEnded else { throw .commandFailed("`\(command)` still runs") }
+        return result.code == 0 ? result.lines.joinedLines : nil
     }
 
-    /// The command gets a session of its own, so that neither ^C nor a logout reaches a nodeos that it starts.
-    static func start(
-        _ command: ShellCommand, environment: [String: String] = Invocation.current.environment,
-        input: ChildStream = .discarded, output: ChildStream, errors: ChildStream
-    ) throws(CommandError) -> Child {
-        do {
-            return try spawn(
-                ["bash", "-c", command.description], environment: environment, isolation: .session, input: input,
-                output: output, errors: errors)
-        } catch {
-            throw .commandFailed("cannot run bash: \(error)")
-        }
-    }
 }
 
 extension ChildStream {

@@ -68,9 +68,6 @@ public struct MachineStart {
         }
         let enable: [ShellCommand] = [.enabling(units)]
         report.isChanged = true
-        if let warning = change?.commands.warning {
-            report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), warning))
-        }
         guard !isDryRun else {
             let restart = change.map { change in
                 let stop = change.commands.startAlsoStops ? [] : change.commands.stop
@@ -79,28 +76,41 @@ public struct MachineStart {
             report.steps = [SetupStep(["It would run:"], on: archive.machine, (restart ?? []) + enable)]
             return report
         }
+        var failureOfScript: CommandError?
         if let change, let nodeos {
             if !change.preparation.isEmpty {
                 // A snapshot can last for many turns.
                 try nodeos.waitUntilStoppable()
-                if let turn = archive.service?.turn, mayProduce(at: turn.url) {
+                if let turn = archive.record?.turn, mayProduce(at: turn.url) {
                     var end = TurnEnd(of: Set(turn.producers))
                     try end.wait(asking: turn.url)
                 }
                 try MachineShell.run(change.preparation)
+                configFile.map(ConfigBackups.restrict)
             }
             Invocation.current.stopsOnInterrupt()
             do throws(CommandError) {
-                if change.preparation.isEmpty { try nodeos.resume() } else { try restart(nodeos, change, &report) }
+                if change.preparation.isEmpty {
+                    try nodeos.resume()
+                } else {
+                    failureOfScript = try keepingAlive(nodeos) { () throws(CommandError) in
+                        try restart(nodeos, change, &report)
+                    }
+                }
                 try requireUser(of: change.service, nodeos)
             } catch {
                 throw .commandFailed("\(error). \(unit) was not started. \(RestartSequence.adviceToRepeat)")
             }
-            try recordRestartCommand(&report, started: nodeos.processes())
+            if failureOfScript == nil { try recordRestartCommand(&report, started: nodeos.processes()) }
             // A nodeos that was stopped shows its folders only now.
             if !start.isRunning { _ = try ArchiveInstallation.run(path, choices, in: root, precedesCopy: false) }
         }
         try MachineShell.run(enable)
+        if let failureOfScript {
+            throw .commandFailed(
+                "\(failureOfScript). For now, nodeos runs behind the gates with its former arguments, and \(unit) runs. Correct the start, because each later restart needs it, and repeat this command"
+            )
+        }
         if units.contains(unit) { report.summary.append("started \(unit)") }
         if !timers.isEmpty { report.summary.append("snapshots and the automatic restore of nodeos are on") }
         return report
@@ -123,13 +133,33 @@ public struct MachineStart {
         guard let user = service.account?.user else {
             throw .usage("the user of nodeos is not known; give --nodeos-user")
         }
-        // An unchanged file is left alone, and gets no further backup. A backup has the old file's keys, and its mode.
-        let install: [ShellCommand] = [
-            "install -C --backup=numbered -m 600 -o \(user) \("\(folder)/\(MachineArchive.nodeosFile)") \(file)",
-            "find \(file)* -maxdepth 0 -type f -name '*~' -exec chmod 600 {} +",
-        ]
+        // An unchanged file is left alone, and gets no further backup.
+        let install: ShellCommand =
+            "install -C --backup=numbered -m 600 -o \(user) \("\(folder)/\(MachineArchive.nodeosFile)") \(file)"
         return Change(
-            commands: commands, preparation: install + (restartCommand == nil ? service.reload : []), service: service)
+            commands: commands, preparation: [install] + (restartCommand == nil ? service.reload : []), service: service
+        )
+    }
+
+    /// A script is first tried when its nodeos has been stopped, and may fail then, as with a pid file that is still there. A
+    /// sole producer with a witness cannot take over without this nodeos, so it is started as it has run, with the new file.
+    /// The old file never comes back: a group with more nodeos may have taken over, and two would sign.
+    /// - Returns: the failure that this has made up for.
+    private func keepingAlive(_ nodeos: NodeosRestart, during restart: () throws(CommandError) -> Void)
+        throws(CommandError) -> CommandError?
+    {
+        let former: NodeosRun? = start.service.unit == nil ? nodeos.processes().first(where: \.mayUseItsFile)?.run : nil
+        do {
+            try restart()
+            return nil
+        } catch {
+            let conflicts: [NodeosOption] =
+                former?.line.conflicts(with: archive.nodeosText ?? "", archive.configuration.nodeos) ?? []
+            guard !nodeos.runs, !Invocation.current.isStopped, let command = former?.command(without: conflicts),
+                (try? nodeos.start(with: NodeosCommands(nil, stop: nil, restart: command.description))) != nil
+            else { throw error }
+            return error
+        }
     }
 
     /// While nodeos is stopped, its record of votes leaves the data directory.

@@ -37,41 +37,18 @@ package struct NodeosCommands {
     /// Fails before anything has changed, if the script is missing.
     package var precondition: [ShellCommand] { service?.precondition ?? [] }
 
-    /// What the operator must know before and after the start.
-    package var warning: String? {
-        guard case .container(_, let name, nil)? = service?.manager else { return nil }
-        return "setup has not recorded the script of the container \(name), so that keeps its image and its arguments; "
-            + "to make it anew, give --restart the commands that stop it, remove it and run the script"
-    }
-
     /// Refuses if these commands would lose nodeos or its data. It changes nothing.
     /// - Parameter keepsState: nodeos must get the time to write its state.
     package func requireSafety(keepsState: Bool = true) throws(CommandError) {
         guard let service else { return }
         if keepsState, stop == service.halt { try service.requireTimeToStop() }
-        guard let file = service.configFile else { return }
-        let process = (try? NodeosProcess.all(reading: file))?.first
-        let remedy = "give --restart the commands that restart it"
-        guard case .container(let engine, let name, nil) = service.manager else {
-            let text = (try? InputFile(reading: file).text) ?? ""
-            guard let folder = process?.container?.unmountedFolder(file: text), service.mayReplaceContainer else {
-                return
-            }
-            throw .refused(
-                .cannotRestartNodeos,
-                "a new container would lose \(folder), because that is not mounted; move it to a mounted folder, or, if the "
-                    + "container is kept, \(remedy)")
-        }
-        let format = "{{if .HostConfig.AutoRemove}}--rm{{end}} {{range .Args}} {{.}}{{end}}"
-        let shown = MachineShell.output(of: "\(engine) inspect --format \(format) \(name) 2> /dev/null") ?? ""
-        let options =
-            shown.split { $0.isWhitespace || $0 == "=" }.map(String.init)
-            + (process?.commandLine?.options ?? []).map { "--\($0.name)" }
-        let once = ["--rm"] + NodeosCommandLine.singleStartNames.map { "--\($0)" }
-        guard let option = options.first(where: once.contains) else { return }
+        guard let file = service.configFile, let container = (try? NodeosProcess.all(reading: file))?.first?.container,
+            let folder = container.unmountedFolder(file: (try? InputFile(reading: file).text) ?? ""),
+            service.mayReplaceContainer
+        else { return }
         throw .refused(
             .cannotRestartNodeos,
-            "the container \(name) has \(option), so it must not be started again, and setup has not recorded its script; \(remedy)"
-        )
+            "a new container would lose \(folder), because that is not mounted; move it to a mounted folder, or, if the "
+                + "container is kept, give --restart the commands that restart it")
     }
 }

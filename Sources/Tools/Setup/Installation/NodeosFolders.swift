@@ -62,8 +62,10 @@ enum NodeosFolders {
     static func make(for archive: MachineArchive, _ service: NodeosService, below system: String, keepsOwner: Bool)
         throws(CommandError)
     {
-        let socket: String? = needed(by: archive).first { $0.isWithin(sockets) }
-        let votes: String? = needed(by: archive).first { $0.isWithin(records) }
+        let folders: [String] = needed(by: archive)
+        let (socket, votes): (String?, String?) = (
+            folders.first { $0.isWithin(sockets) }, folders.first { $0.isWithin(records) }
+        )
         let owner: Account? = keepsOwner ? socket.flatMap { Account(owning: system + $0) } : nil
         guard let account = owner ?? service.account else { return }
         if let votes { try make(system + votes, mode: 0o700, for: account) }
@@ -75,7 +77,7 @@ enum NodeosFolders {
                 to: "\(system)/etc/tmpfiles.d/prodha-nodeos-\(socket.lastPathPart).conf")
         }
         guard system.isEmpty, service.seesNewFolders, let name = service.systemUnit,
-            (try? SystemdUnit.installed(name))?.isConfined == true
+            service.unit?.isConfined == true
         else { return }
         try write(
             [

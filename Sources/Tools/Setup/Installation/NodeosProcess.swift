@@ -12,8 +12,6 @@ import Vocabulary
 /// A nodeos on this machine, also one in a container. Its `config.ini` tells it from those of other chains.
 public struct NodeosProcess {
     private static let interval = Duration.milliseconds(20)
-    /// In bytes, for a file in /proc. The table of mounts is the longest.
-    private static let longestFile = 8 << 20
 
     public let id: pid_t
 
@@ -268,15 +266,7 @@ public struct NodeosProcess {
     /// Empty if the process has ended.
     private func read(_ name: String) -> String { Self.read("/proc/\(id)/\(name)") }
 
-    private static func read(_ path: String) -> String {
-        guard let file = fopen(path, "re") else { return "" }
-        defer { fclose(file) }
-        var (bytes, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 16 << 10))
-        while bytes.count < longestFile, case let count = fread(&chunk, 1, 16 << 10, file), count > 0 {
-            bytes += chunk.prefix(count)
-        }
-        return String(decoding: bytes, as: UTF8.self)
-    }
+    private static func read(_ path: String) -> String { String(decoding: contents(ofFile: path) ?? [], as: UTF8.self) }
 
     package static func identity(of path: String) -> [UInt]? {
         var status = stat()

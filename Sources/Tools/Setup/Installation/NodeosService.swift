@@ -21,7 +21,7 @@ package struct NodeosService: Hashable, Sendable, Codable {
         /// `owner` is the user whose own service manager runs the unit.
         case unit(name: String?, owner: String?)
         case script(Script)
-        /// The script makes the container anew. A stored record may lack it if no options had moved.
+        /// The script makes the container anew. A stored record may lack it, and prodha then needs `--restart`.
         case container(engine: String, name: String, script: Script?)
         case unknown
     }
@@ -70,7 +70,7 @@ package struct NodeosService: Hashable, Sendable, Codable {
     }
 
     /// prodha knows the commands that restart nodeos.
-    var isCertain: Bool { !isAssumed && configFile != nil && stop != nil && script?.detaches != false }
+    var isCertain: Bool { !isAssumed && configFile != nil && !start.isEmpty && script?.detaches != false }
 
     var isInContainer: Bool { if case .container = manager { true } else { mounts != nil } }
 
@@ -98,12 +98,11 @@ package struct NodeosService: Hashable, Sendable, Codable {
     /// Starts a stopped nodeos as its operator does. Empty if that is not known.
     var start: [ShellCommand] {
         switch manager {
-        case .unit, .unknown: unit.map { ["\($0.systemctl) restart \($0.name)"] } ?? []
+        case .unit, .unknown, .container(_, _, nil): unit.map { ["\($0.systemctl) restart \($0.name)"] } ?? []
         case .script(let script): [start(script)]
         case .container(let engine, let name, let script?):
             // With --rm, the container is gone already, or its name is free only when the engine has removed it.
             ["while \(engine) rm \(name) 2>&1 | grep -q 'in progress'; do sleep 1; done", start(script)]
-        case .container(let engine, let name, nil): ["\(engine) start \(name)"]
         }
     }
 

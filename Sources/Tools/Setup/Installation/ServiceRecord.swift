@@ -15,8 +15,6 @@ struct ServiceRecord: Codable {
 
     var entry: Tar.Entry { Tar.Entry(name: Self.file, bytes: recordJSON(self), access: .everybody) }
 
-    static func decoded(_ bytes: [UInt8]) -> Self? { try? JSONDecoder().decode(Self.self, from: Data(bytes)) }
-
     /// Nil if the folder has none.
     static func read(in folder: String) throws(CommandError) -> Self? {
         try trustedRecord(at: "\(folder)/\(file)", remedy: "take it from this machine's archive, or remove it")

@@ -35,9 +35,9 @@ final class ShellJob {
         let (toRelay, fromRelay) = (try Self.pipe(), try Self.pipe())
         defer { for end in [toRelay.read, toRelay.write, fromRelay.write] { close(end) } }
         _ = fcntl(fromRelay.read, F_SETFL, O_NONBLOCK)
-        let relayProcess = try MachineShell.start(
+        let relayProcess = try Self.start(
             Self.relay, input: .descriptor(toRelay.read), output: .descriptor(fromRelay.write), errors: .discarded)
-        child = try MachineShell.start(command, output: .descriptor(toRelay.write), errors: .descriptor(toRelay.write))
+        child = try Self.start(command, output: .descriptor(toRelay.write), errors: .descriptor(toRelay.write))
         (self.relayProcess, source) = (relayProcess, fromRelay.read)
     }
 
@@ -45,6 +45,17 @@ final class ShellJob {
         waiting.end()
         close(source)
         relayProcess.collectIfEnded()
+    }
+
+    /// The command gets a session of its own, so that neither ^C nor a logout reaches a nodeos that it starts.
+    private static func start(
+        _ command: ShellCommand, input: ChildStream = .discarded, output: ChildStream, errors: ChildStream
+    ) throws(CommandError) -> Child {
+        do {
+            return try spawn(
+                ["bash", "-c", command.description], environment: Invocation.current.environment, isolation: .session,
+                input: input, output: output, errors: errors)
+        } catch { throw .commandFailed("cannot run bash: \(error)") }
     }
 
     private static func pipe() throws(CommandError) -> (read: Int32, write: Int32) {

@@ -1,133 +1,23 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Checks
 import CommandKit
 import Configuration
 import Keys
 import Vocabulary
 
-/// Gives each nodeos on a chain with Savanna a finalizer key of its own, and has the commands that tell the chain.
-struct FinalizerKeys: Sendable {
-    /// How the leader makes its key the one that the chain counts.
-    struct Activation: Sendable {
-        static let keyFile = "finalizer-permission.key"
+/// Gives each nodeos on a chain with Savanna a finalizer key of its own, and has the commands that tell the chain. A new group
+/// and one that exists use the same procedure.
+struct FinalizerKeys {
+    static let usualPermission: String = "finkeys"
+    static let permissionKeyFile: String = "finalizer-permission.key"
 
-        var account: String
-        var permission: String
-        let key = NewKey()
-
-        /// - Parameter publicKey: that of the permission.
-        static func step(account: String, permission: String, publicKey: PublicKey) -> SetupStep {
-            SetupStep(
-                ["With the wallet of \(account), make a permission that can only activate these keys:"],
-                [
-                    "cleos set account permission \(account) \(permission) \(publicKey) active -p \(account)",
-                    "cleos set action permission \(account) eosio actfinkey \(permission) -p \(account)",
-                ])
-        }
-
-        func block(finalizerKey: String, in folder: String) -> [String] {
-            [
-                "  finalizer:", "    finalizer_key: \(finalizerKey)", "    account: \(quoted(account))",
-                "    permission: \(quoted(permission))", "    key_file: \(folder)/\(Self.keyFile)",
-            ]
-        }
-    }
-
-    private(set) var notes: [SetupNote] = []
+    var tool: SpringUtil = SpringUtil()
+    /// The text of the folder's `PolicyProposal.thirdPlaceFile`, whose key a new policy keeps.
+    var formerThirdPlace: String?
     /// Before the group produces, because its checks want the keys registered.
     private(set) var registration: [SetupStep] = []
     /// When all machines run, because the keys of a new policy must vote.
     private(set) var policy: PolicyProposal?
-
-    init() {}
-
-    init(for all: inout [GuardedNodeos], group: String?, _ choices: GroupSetup.Choices) {
-        let old = all.map { $0.ini.options.finalizerProviders.first }
-        let permission = choices.finalizerPermission
-        guard old.contains(where: { $0 != nil }) || choices.running?.hasSavanna == true || permission != nil else {
-            return
-        }
-        let (place, producers) = (all[0].ini.place(of: nil), all[0].producers)
-        // What the operator has asked for must not be left out.
-        let severity: SetupNote.Severity = permission == nil ? .warning : .error
-        if let obstacle = Self.obstacle(producers: producers, choices) {
-            notes = [SetupNote(severity, at: place, obstacle)]
-            return
-        }
-        notes = all.compactMap { Self.doubtAboutFirstKey(in: $0.ini, chain: choices.running) }
-        guard notes.isEmpty else { return }
-        if producers != nil, permission == nil {
-            let text =
-                "the chain counts one of your finalizer keys, so your votes stop with the machine that has it; with "
-                + "--finalizer-permission finkeys, the leader activates its own"
-            notes.append(SetupNote(.warning, at: place, text))
-        }
-        // Keys that all exist may be in a policy that fits one region, but none of them alone lets two regions survive.
-        let needsPolicy = producers == nil && Set(all.map(\.addresses.machine.region)).count > 1
-        guard old.contains(where: { $0 == nil }) || permission != nil || needsPolicy else { return }
-        // A new policy needs the proofs of all keys, and a registration only of those that the chain lacks.
-        let known = producers == nil ? [] : choices.running?.finalizerKeys ?? []
-        let due = all.indices.filter {
-            old[$0].flatMap { FinalizerKey(text: $0.publicKey) }.map(known.contains) != true
-        }
-        var keys: [FinalizerKeyPair] = []
-        do throws(PlainError) {
-            for index in due { keys.append(try choices.springUtil.key(for: old[index]?.data)) }
-            if producers == nil {
-                policy = try PolicyProposal(
-                    zip(all, keys).map { ($0.addresses.machine, $1) },
-                    gates: all.filter { $0.links.groupListen == nil }.map(\.links.address), tool: choices.springUtil)
-            }
-        } catch {
-            let text =
-                (old.contains { $0 == nil }
-                    ? "setup has made no finalizer keys, although each nodeos needs its own"
-                    : "setup proposes no finalizer policy that survives the loss of a region")
-                + ": \(error); run setup where Spring is installed"
-            notes.append(SetupNote(severity, at: place, text))
-            return
-        }
-        let machines = all.map(\.addresses.machine)
-        for (index, key) in zip(due, keys) where old[index] == nil {
-            let (text, service) = (all[index].text, all[index].service)
-            if let folder = NodeosFolders.votes(forNewKeyOf: machines[index], group: group, file: text, service) {
-                all[index].ini.set(NodeosFolders.votesOption, folder)
-            }
-            all[index].ini.add("signature-provider", key.provider)
-            all[index].ini.note(at: nil, "\(machines[index].address.host) gets a new finalizer key")
-        }
-        guard let account = producers?.first else { return }
-        registration = zip(due, keys).map {
-            Self.registration(of: $1, on: machines[$0], account: account, isNew: old[$0] == nil)
-        }
-        guard let permission else { return }
-        let activation = Activation(account: account, permission: permission)
-        for index in all.indices {
-            all[index].activation = all[index].ini.options.finalizerProviders.first.map { ($0.publicKey, activation) }
-        }
-        registration.append(
-            Activation.step(account: account, permission: permission, publicKey: activation.key.publicKey))
-    }
-
-    /// Setup registers, proposes and activates a file's first key. An operator who has lost `safety.dat` activates another
-    /// key, and may leave the old line. So the first of several keys must be one that the chain counts.
-    private static func doubtAboutFirstKey(in ini: EditedINI, chain: RunningNodeos?) -> SetupNote? {
-        let keys: [FinalizerKey?] = ini.options.finalizerProviders.map { FinalizerKey(text: $0.publicKey) }
-        guard keys.count > 1, keys[0].map({ chain?.countedFinalizerKeys.contains($0) }) != true else { return nil }
-        let doubt: String =
-            chain == nil
-            ? "one may be retired; remove those that must not vote again, or give --nodeos-url"
-            : "the chain does not count the first; remove those that must not vote again, or put the active one first"
-        return SetupNote(.error, at: ini.place(of: nil), "the file has \(keys.count) finalizer keys, and \(doubt)")
-    }
-
-    private static func obstacle(producers: [String]?, _ choices: GroupSetup.Choices) -> String? {
-        if let version = choices.knownVersion, version.family == .leap {
-            return "\(version.name) has no finalizer keys"
-        }
-        return obstacle(producers: producers, permission: choices.finalizerPermission)
-    }
 
     /// - Parameter producers: nil if the group makes all blocks.
     static func obstacle(producers: [String]?, permission: String?) -> String? {
@@ -139,15 +29,81 @@ struct FinalizerKeys: Sendable {
             ? nil : "setup makes finalizer keys for one producer only; give each nodeos its own for each producer"
     }
 
-    static func registration(of key: FinalizerKeyPair, on machine: GroupPlan.Machine, account: String, isNew: Bool)
-        -> SetupStep
+    /// Makes the keys that are missing, and then a policy or the registrations. After an error, nothing has changed.
+    /// - Parameters:
+    ///   - permission: with it, the leader activates its own key.
+    ///   - registered: the keys that the chain has already.
+    mutating func adopt(in archives: inout [MachineArchive], permission: String?, registered: Set<FinalizerKey> = [])
+        throws(CommandError)
     {
-        let data = [account, key.publicKey, key.proof].document.json(.oneLine)
+        var all: [MachineArchive] = archives
+        for index in all.indices where all[index].hasNodeos && all[index].finalizer == nil {
+            try replaceKey(in: &all[index])
+        }
+        if let account = all.first(where: \.hasNodeos)?.producers?.first {
+            var steps: [SetupStep] = []
+            for archive in all where archive.finalizerKey.map(registered.contains) == false {
+                steps.append(try registration(of: archive, for: account))
+            }
+            if let permission {
+                steps.append(try Self.addActivation(to: &all, account: account, permission: permission))
+            }
+            registration = steps
+        } else {
+            try proposePolicy(for: all)
+        }
+        archives = all
+    }
+
+    func replaceKey(in archive: inout MachineArchive) throws(CommandError) {
+        archive.replaceFinalizerKeys(with: try key(of: archive, isNew: true))
+    }
+
+    func key(of archive: MachineArchive, isNew: Bool = false) throws(CommandError) -> FinalizerKeyPair {
+        do { return try tool.key(for: isNew ? nil : archive.finalizer?.data) } catch {
+            throw .badConfiguration(
+                "\(archive.machine.name) needs a finalizer key: \(error); run setup where Spring is installed")
+        }
+    }
+
+    func registration(of archive: MachineArchive, for account: String) throws(CommandError) -> SetupStep {
+        let key: FinalizerKeyPair = try key(of: archive)
+        let data: String = [account, key.publicKey, key.proof].document.json(.oneLine)
         return SetupStep(
             [
-                "With the wallet of \(account), register the finalizer key of \(machine.address.host)\(isNew ? "" : ", unless the chain has it"):"
+                "With the wallet of \(account), register the finalizer key of \(archive.machine.address.host), unless the chain has it:"
             ],
             ["cleos push action eosio regfinkey \(data) -p \(account)"])
+    }
+
+    mutating func proposePolicy(for archives: [MachineArchive]) throws(CommandError) {
+        let guarded: [MachineArchive] = archives.filter(\.hasNodeos)
+        let keys: [FinalizerKeyPair] = try guarded.map { archive throws(CommandError) in try key(of: archive) }
+        do {
+            policy = try PolicyProposal(
+                Array(zip(guarded.map(\.machine), keys)), gates: guarded.compactMap(\.publicGate),
+                earlierFile: formerThirdPlace, tool: tool)
+        } catch { throw .badConfiguration("the third place needs a finalizer key: \(error)") }
+    }
+
+    /// Returns the step for the wallet. A repetition keeps the permission's key.
+    private static func addActivation(to archives: inout [MachineArchive], account: String, permission: String)
+        throws(CommandError) -> SetupStep
+    {
+        let secret: String =
+            archives.lazy.compactMap { $0.text(of: permissionKeyFile)?.trimmed }.first ?? NewKey().privateText
+        guard let publicKey = try? PrivateKey(text: secret).publicKey else {
+            throw .badConfiguration("the archives' \(permissionKeyFile) is damaged; copy them back")
+        }
+        for index in archives.indices where archives[index].configuration.nodeos.finalizer == nil {
+            archives[index].addActivation(account: account, permission: permission, privateKey: secret)
+        }
+        return SetupStep(
+            ["With the wallet of \(account), make a permission that can only activate these keys:"],
+            [
+                "cleos set account permission \(account) \(permission) \(publicKey) active -p \(account)",
+                "cleos set action permission \(account) eosio actfinkey \(permission) -p \(account)",
+            ])
     }
 }
 

@@ -41,8 +41,6 @@ struct GuardedNodeos: Sendable {
     /// How its nodeos runs, as far as that is known.
     let service: NodeosService?
     var links = GateLinks()
-    /// `nodeos.finalizer`, if the leader is to activate its finalizer key.
-    var activation: (finalizerKey: String, settings: FinalizerKeys.Activation)?
     let secret = SigningSecret()
     private var keys: [Key] = []
     /// Nil if the group makes all blocks.
@@ -222,6 +220,18 @@ struct GuardedNodeos: Sendable {
         }
     }
 
+    /// Setup registers, proposes and activates a file's first key. An operator who has lost `safety.dat` activates another
+    /// key, and may leave the old line. So the first of several keys must be one that the chain counts.
+    func doubtAboutFirstFinalizerKey(on chain: RunningNodeos?) -> SetupNote? {
+        let keys: [FinalizerKey?] = ini.options.finalizerProviders.map { FinalizerKey(text: $0.publicKey) }
+        guard keys.count > 1, keys[0].map({ chain?.countedFinalizerKeys.contains($0) }) != true else { return nil }
+        let doubt: String =
+            chain == nil
+            ? "one may be retired; remove those that must not vote again, or give --nodeos-url"
+            : "the chain does not count the first; remove those that must not vote again, or put the active one first"
+        return problem(at: nil, "the file has \(keys.count) finalizer keys, and \(doubt)")
+    }
+
     private mutating func readKey(of provider: NodeosSignatureProvider, _ entry: EditedINI.Entry) throws(SetupNote)
         -> Key
     {
@@ -248,23 +258,20 @@ struct GuardedNodeos: Sendable {
 
     // MARK: - prodha's files
 
-    /// The private keys that sign blocks, by the name of their file.
-    var keyFiles: [(name: String, key: String)] {
-        keys.enumerated().compactMap { index, key in
-            if case .file(let secret) = key.place { (Self.keyFile(index), secret) } else { nil }
+    /// For the machine's archive. `nodeos.ini` has the signature gate's secret, too.
+    var files: [Tar.Entry] {
+        var secrets: [(String, String?)] = [
+            (MachineArchive.secretFile, secret.text), (Self.linkKeyFile, links.key?.privateText),
+        ]
+        for case (let index, .file(let key)) in keys.map(\.place).enumerated() {
+            secrets.append((Self.keyFile(index), key))
         }
+        return [.init(name: MachineArchive.nodeosFile, bytes: Array(text.utf8), access: .unpacker)]
+            + secrets.compactMap { name, text in
+                text.map { .init(name: name, bytes: Array("\($0)\n".utf8), access: .daemon) }
+            }
     }
 
-    /// The content of every file that only prodha may read, by name.
-    var secretFiles: [(name: String, key: String)] {
-        var files = keyFiles
-        files.append((Self.secretFile, secret.text))
-        if let key = links.key { files.append((Self.linkKeyFile, key.privateText)) }
-        if let activation { files.append((FinalizerKeys.Activation.keyFile, activation.settings.key.privateText)) }
-        return files
-    }
-
-    private static let secretFile = "signer.secret"
     private static let linkKeyFile = "p2p.key"
     private static func keyFile(_ index: Int) -> String { index == 0 ? "bp.key" : "bp-\(index + 1).key" }
 
@@ -311,8 +318,7 @@ struct GuardedNodeos: Sendable {
         if links.key != nil { lines.append("    key_file: \(folder)/\(Self.linkKeyFile)") }
         lines +=
             [links.peers.isEmpty ? "    peers: []" : "    peers:"] + links.peers.map { "      - \(quoted("\($0)"))" }
-        if let activation { lines += activation.settings.block(finalizerKey: activation.finalizerKey, in: folder) }
-        lines += ["  signer:", "    secret_file: \(folder)/\(Self.secretFile)"]
+        lines += ["  signer:", "    secret_file: \(folder)/\(MachineArchive.secretFile)"]
         for (index, key) in keys.enumerated() {
             let source: String =
                 switch key.place {

@@ -52,13 +52,13 @@ final class RemoteShell {
         return ["ssh", "-T"] + settings.flatMap { ["-o", $0] } + options + ["--", host]
     }
 
-    private func job(_ words: [String], isLocal: Bool = false) throws(CommandError) -> RemoteJob {
+    private func job(_ words: [String], isLocal: Bool = false) throws(CommandError) -> CapturedJob {
         // ssh asks for passphrases on the terminal. A command on this machine must not get the terminal's ^C.
-        guard let login, !isLocal else { return try RemoteJob(words, isolation: isLocal ? .session : .none) }
-        return try login.perform { try RemoteJob(words, isolation: .none) }
+        guard let login, !isLocal else { return try CapturedJob(words, isolation: isLocal ? .session : .none) }
+        return try login.perform { try CapturedJob(words, isolation: .none) }
     }
 
-    private func job(_ command: ShellCommand, on host: String) throws(CommandError) -> RemoteJob {
+    private func job(_ command: ShellCommand, on host: String) throws(CommandError) -> CapturedJob {
         let isLocal: Bool = ownHosts.contains(host)
         return try job((isLocal ? ["sh", "-c"] : ssh(host)) + [command.description], isLocal: isLocal)
     }
@@ -69,7 +69,7 @@ final class RemoteShell {
         guard access[host] == nil else { return }
         if address.isOfThisMachine { ownHosts.insert(host) }
         let test: String = #"[ "$(id -u)" = 0 ] && exit 10; command -v sudo || exit 11; sudo -n -k true || exit 12"#
-        let answer: RemoteJob.Result = try job("sh -c \(test)", on: host).finish()
+        let answer: CapturedJob.Result = try job("sh -c \(test)", on: host).finish()
         switch answer.code {
         case 0: access[host] = .sudo
         case 10: access[host] = .root
@@ -89,7 +89,7 @@ final class RemoteShell {
                 lastPassword = Self.askSilently("Password for sudo on \(host): ")
             }
             guard let password = lastPassword else { continue }
-            let answer: RemoteJob.Result = try job("sudo -S -k -p '' true", on: host).send("\(password)\n".utf8)
+            let answer: CapturedJob.Result = try job("sudo -S -k -p '' true", on: host).send("\(password)\n".utf8)
                 .finish()
             if answer.code == 0 { return password }
             reason = answer.lastLines
@@ -110,87 +110,12 @@ final class RemoteShell {
     }
 
     /// The job's input stays open until `finish`.
-    func start(_ script: ShellCommand, on host: String) throws(CommandError) -> RemoteJob {
+    func start(_ script: ShellCommand, on host: String) throws(CommandError) -> CapturedJob {
         let command: ShellCommand = "bash -c \(shell("trap '' PIPE; \(script)"))"
         switch access[host] {
         case .root?: return try job(command, on: host)
         case .sudo?, nil: return try job("sudo -n -- \(command)", on: host)
         case .password(let text)?: return try job("sudo -S -k -p '' -- \(command)", on: host).send("\(text)\n".utf8)
         }
-    }
-}
-
-/// A command on a machine, whose output is only data.
-final class RemoteJob {
-    struct Result {
-        /// 255 if the connection has failed.
-        var code: Int32
-        var lines: [String]
-
-        /// For a message. A document may have keys, so it is left out.
-        var lastLines: String {
-            lines.filter { !$0.contains("{\"") }.suffix(3).map { printable($0.trimmed, limit: 400) }.joined(
-                separator: " ")
-        }
-    }
-
-    /// In bytes. A machine's answer has its `config.ini`, and the status of each peer.
-    private static let longestOutput: Int = 8 << 20
-
-    private let child: Child
-    private let output: CapturedOutput
-    private var input: Int32?
-    private var ending: Child.Ending?
-    private var shownLines: Int = 0
-
-    fileprivate init(_ words: [String], isolation: ChildIsolation) throws(CommandError) {
-        do throws(SystemError) {
-            output = try CapturedOutput(maxBytes: Self.longestOutput)
-            let pipe: (read: Int32, write: Int32) = try makePipe()
-            defer { close(pipe.read) }
-            input = pipe.write
-            child = try spawn(
-                words, environment: Invocation.current.environment, isolation: isolation, input: .descriptor(pipe.read),
-                output: output.stream)
-        } catch {
-            throw .commandFailed("cannot run \(words[0]): \(error)")
-        }
-    }
-
-    deinit { if let input { close(input) } }
-
-    var hasEnded: Bool { ending != nil }
-    var lines: [String] { output.text.split(whereSeparator: \.isNewline).map(String.init) }
-
-    /// A command that has ended shows that by its result.
-    @discardableResult func send(_ bytes: some Sequence<UInt8>) -> Self {
-        if let input { try? writeAll(Array(bytes), to: input) }
-        return self
-    }
-
-    /// Returns when the command has ended, or `condition` is false.
-    /// - Parameter label: precedes each line of its output on standard error. Nil shows none.
-    func wait(label: String? = nil, while condition: () -> Bool = { true }) {
-        func show() {
-            guard let label else { return }
-            let complete: ArraySlice<String> = lines.dropLast(hasEnded || output.text.last?.isNewline == true ? 0 : 1)
-            for line in complete.dropFirst(shownLines) { Invocation.current.narrate("\(label): \(line)") }
-            shownLines = complete.count
-        }
-        ending =
-            ending
-            ?? child.wait(until: nil, reading: output) {
-                show()
-                return condition()
-            }
-        show()
-    }
-
-    /// Ends the input, and waits for the command's end.
-    func finish(label: String? = nil) -> Result {
-        if let descriptor = input.take() { close(descriptor) }
-        wait(label: label)
-        guard case .exit(let code)? = ending else { return Result(code: 255, lines: lines) }
-        return Result(code: code, lines: lines)
     }
 }

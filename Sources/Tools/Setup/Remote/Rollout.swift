@@ -58,7 +58,7 @@ public final class Rollout {
 
     private func ask(_ host: String, _ question: MachineQuestion) throws(CommandError) -> MachineFacts {
         let line: Data = (try? JSONEncoder().encode(question)) ?? Data()
-        let answer: RemoteJob.Result = try shell.start(Self.locked("prodha setup --answer"), on: host).send(line)
+        let answer: CapturedJob.Result = try shell.start(Self.locked("prodha setup --answer"), on: host).send(line)
             .finish()
         // A login may print text of its own.
         guard answer.code == 0, let json = answer.lines.last(where: { $0.hasPrefix("{") }),
@@ -73,7 +73,7 @@ public final class Rollout {
         let host: String = machine.address.host
         Invocation.current.narrate("asking \(host)")
         try shell.connect(to: machine.address)
-        let shown: RemoteJob.Result = try shell.start("prodha --version", on: host).finish()
+        let shown: CapturedJob.Result = try shell.start("prodha --version", on: host).finish()
         guard shown.lines.contains(where: { $0.hasPrefix(choices.version) }) else {
             throw .refused(
                 .cannotRun, "\(host) needs the package of \(choices.version.trimmed), and says: \(shown.lastLines)")
@@ -115,14 +115,12 @@ public final class Rollout {
     /// The first machine that has `spring-util` makes the finalizer keys, because a workstation may lack Spring.
     private var springUtil: SpringUtil {
         let hosts: [String] = (machines + members).filter { !$0.machine.isWitness }.map(\.host)
-        return SpringUtil(elsewhere: { [shell] words, input in
-            let command: ShellCommand = words.reduce("spring-util") { "\($0) \(ShellCommand(stringLiteral: $1))" }
-            // spring-util opens its input anew, which is not possible with the socket of an ssh server.
-            let answers = hosts.lazy.compactMap {
-                try? shell.start("cat | \(command)", on: $0).send(input.utf8).finish()
-            }
-            return answers.first { $0.code == 0 }?.lines.joinedLines
-        })
+        var tool: SpringUtil = SpringUtil()
+        tool.run = { [shell, here = tool.run] command, input in
+            let answers = hosts.lazy.compactMap { try? shell.start(command, on: $0).send(input.utf8).finish() }
+            return answers.first { $0.code == 0 }?.lines.joinedLines ?? here(command, input)
+        }
+        return tool
     }
 
     // MARK: - A new group
@@ -148,18 +146,17 @@ public final class Rollout {
         return SetupRequest(plan, files: files, choices: choices)
     }
 
+    public func check(_ setup: GroupSetup) throws(CommandError) { try check(setup.archives) }
+
     /// Refuses if a machine cannot take its new files.
-    public func check(_ setup: GroupSetup) throws(CommandError) {
+    private func check(_ archives: [MachineArchive]) throws(CommandError) {
         var obstacles: [String] = []
-        for (index, machine) in setup.plan.machines.enumerated() {
-            let text: String = setup.plan.configuration(of: machine, beside: setup.nodeos[machine])
-            let result: LoadResult = ConfigurationLoader.load(
-                bytes: Array(text.utf8), file: "", environment: [:], purpose: .tool)
+        for archive in archives {
+            guard let index = machines.firstIndex(where: { $0.machine.name == archive.machine.name }) else { continue }
             // Setup may have moved its ports.
-            machines[index].machine = machine
-            guard let configuration = result.configuration else { continue }
+            machines[index].machine = archive.machine
             obstacles += RolloutChecks.obstacles(
-                of: machines[index], to: configuration, nodeos: setup.nodeos[machine]?.text)
+                of: machines[index], to: archive.configuration, nodeos: archive.nodeosText)
         }
         try refuse(obstacles)
     }
@@ -182,26 +179,24 @@ public final class Rollout {
             throw failure ?? .unreachable("no peer of the group runs; start one, and repeat this")
         }
         change.follow(running)
-        change.springUtil = springUtil
+        change.finalizers.tool = springUtil
     }
 
     /// Asks the machines that the change adds, and refuses if one cannot take its files.
     public func check(_ change: FolderChange) throws(CommandError) {
         members.removeAll { member in change.named.contains { $0.name == member.machine.name } }
-        try survey(new: change.named, known: change.service)
-        try refuse(
-            machines.flatMap { one in
-                change.archives.filter { $0.machine == one.machine }.flatMap {
-                    RolloutChecks.obstacles(of: one, to: $0.configuration, nodeos: $0.nodeosText)
-                }
-            })
+        try survey(new: change.named) { machine in change.archives.first { $0.machine == machine }?.service ?? .unseen }
+        try check(change.archives)
     }
 
     // MARK: - What only the operator can do
 
-    /// The steps for the firewalls and the wallet that are still due.
+    /// The steps that the firewalls still need, and whether the chain has the finalizer keys and their permission. That is nil
+    /// if no nodeos tells.
     /// - Parameter archives: also that of a member which is to be replaced, because it may lead until then.
-    func stepsOfOperator(_ archives: [MachineArchive], wallet: [SetupStep]) throws(CommandError) -> [SetupStep] {
+    func workOfOperator(_ archives: [MachineArchive]) throws(CommandError) -> (
+        firewall: [SetupStep], isWalletDone: Bool?
+    ) {
         func archive(of one: SurveyedMachine) -> MachineArchive? {
             archives.first { $0.machine.name == one.machine.name }
         }
@@ -231,14 +226,12 @@ public final class Rollout {
         }
         let needs = asked.flatMap { from in asked.flatMap { to in addresses(from: from, to: to).map { (from, to, $0) } }
         }
-        let keys: [FinalizerKey] = new.compactMap {
-            $0.configuration.nodeos.finalizer.flatMap { FinalizerKey(text: $0.finalizerKey) }
-        }
+        let keys: [FinalizerKey] = new.compactMap(\.finalizerKey)
         let answers: [MachineFacts.Nodeos] = asked.compactMap(\.facts.nodeos).filter { $0.isPermitted != nil }
         let isReady: Bool = answers.contains {
             $0.isPermitted == true && $0.chain?.finalizerKeys.isSuperset(of: keys) == true
         }
-        return RolloutChecks.firewallSteps(for: needs) + (answers.isEmpty || isReady ? [] : wallet)
+        return (RolloutChecks.firewallSteps(for: needs), answers.isEmpty ? nil : isReady)
     }
 }
 
@@ -254,7 +247,7 @@ extension RunningGroup {
 
 extension MachineArchive {
     fileprivate var finalizerPermission: MachineQuestion.Permission? {
-        guard let settings = configuration.nodeos.finalizer, let text = text(of: FinalizerKeys.Activation.keyFile),
+        guard let settings = configuration.nodeos.finalizer, let text = text(of: FinalizerKeys.permissionKeyFile),
             let key = try? PrivateKey(text: text.trimmed)
         else { return nil }
         return .init(account: "\(settings.account)", name: "\(settings.permission)", publicKey: "\(key.publicKey)")

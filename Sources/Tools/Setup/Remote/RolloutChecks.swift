@@ -33,6 +33,9 @@ enum RolloutChecks {
                     "it has the files of peer \(peer.name) from another setup; run this where that prodha-setup is, or "
                         + "remove them if no group uses them")
             }
+            if one.facts.freeBytes == nil {
+                texts.append("the room in /var/lib/prodha cannot be measured; check that folder")
+            }
             if let free = one.facts.freeBytes, free < leastFreeBytes {
                 texts.append(
                     "/var/lib/prodha has only \(free >> 20) MiB free; free \(leastFreeBytes >> 20) MiB or more")

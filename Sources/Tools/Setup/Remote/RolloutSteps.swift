@@ -15,9 +15,8 @@ extension Rollout {
     private static let activationTimeout: Duration = .seconds(600)
     /// Among 21 producers, a spare proves itself within one round.
     private static let verdictTimeout: Duration = .seconds(180)
-    /// How long `activate` outlives a lost connection once the old producer's step has begun. That waits for the end of a
-    /// turn, for at most `TurnEnd.longestWait`.
-    private static let orphanSeconds: Int = 600
+    /// How long `activate` outlives a lost connection once the old producer's step has begun.
+    private static let orphanTimeout: Duration = TurnEnd.longestWait + activationTimeout
 
     private var producer: SurveyedMachine? { members.isEmpty ? RolloutChecks.producers(among: machines).first : nil }
     /// A witness gives the first restarted nodeos a quorum.
@@ -68,13 +67,15 @@ extension Rollout {
         let first: Int = report.steps.firstIndex { $0.host != nil } ?? 0
         let copy: SetupStep = present.copyStep(for: machines.map(\.machine))
         let wallet: [SetupStep] = report.steps[..<first].filter { !$0.commands.isEmpty && $0 != copy }
-        let due: [SetupStep] = try stepsOfOperator(archives + present.removed, wallet: wallet)
+        let (firewall, isWalletDone): ([SetupStep], Bool?) = try workOfOperator(archives + present.removed)
+        let due: [SetupStep] = firewall + (isWalletDone == false ? wallet : [])
         guard due.isEmpty else {
             (report.summary, report.steps) = ([], due)
             throw .halfway("the machines are as they were. Run the commands above, and then repeat this one")
         }
         let later: [SetupStep] = Array(report.steps[first...])
-        (report.summary, report.steps, report.isChanged) = ([], [], true)
+        // What no nodeos could confirm remains in the report, also after a failure.
+        (report.summary, report.steps, report.isChanged) = ([], isWalletDone == nil ? wallet : [], true)
         for one in order where one.host != producer?.host { try install(one) }
         if members.isEmpty {
             try activate(archives, config)
@@ -86,7 +87,7 @@ extension Rollout {
         }
         report.steps += later.filter { $0.host == nil }
         let desk: String = (staying(in: present) + machines)[0].host
-        var verdicts: RemoteJob.Result?
+        var verdicts: CapturedJob.Result?
         try Poll(every: .seconds(2), timeout: Self.verdictTimeout).run { () throws(CommandError) -> Poll.Step<Void> in
             verdicts = try shell.start("prodha doctor\(config)", on: desk).finish()
             return .unless(verdicts?.code == 0 ? nil : "the group runs; waiting for its checks to pass")
@@ -126,16 +127,17 @@ extension Rollout {
         }
     }
 
-    private func start(_ command: ShellCommand, on host: String) throws(CommandError) -> RemoteJob {
+    private func start(_ command: ShellCommand, on host: String) throws(CommandError) -> CapturedJob {
         Invocation.current.narrate("\(host): + \(command)")
         return try shell.start(command, on: host)
     }
 
-    private func require(_ result: RemoteJob.Result, on host: String) throws(CommandError) {
+    private func require(_ result: CapturedJob.Result, on host: String) throws(CommandError) {
         guard result.code != 0 else { return }
         throw .halfway("the step on \(host) has failed: \(result.lastLines). \(RestartSequence.adviceToRepeat)")
     }
 
+    /// - Parameter last: runs in the same step, also after a failure.
     private func install(_ one: SurveyedMachine, then last: ShellCommand? = nil) throws(CommandError) {
         let hints: NodeosHints? = hints(for: one.machine, among: machines.map(\.machine))
         // A relative path in it begins at nodeos's file.
@@ -149,7 +151,7 @@ extension Rollout {
         ]
         var command: ShellCommand = InstallationSteps.start(of: one.machine)
         for case (let option, let value?) in options { command = "\(command) \(option) \(value)" }
-        try run(last.map { "\(command) && \($0)" } ?? command, on: one)
+        try run(last.map { "{ \(command); c=$?; \($0); exit $c; }" } ?? command, on: one)
     }
 
     /// Runs a command beside the machine's archive, which is only in its memory, and only for that time.
@@ -187,9 +189,14 @@ extension Rollout {
                 return try takeOver(
                     from: producer, "\(command) --take-over \(HostPort(host: producer.host, port: port))", on: desk)
             }
-            // Without a port to watch, the same step activates the group, so that no interruption falls between the two.
+            // Without a port to watch, the same step activates the group, so that no interruption falls between the two. The
+            // peer runs only if the plain nodeos has ended. If all attempts are refused, the activation below says why.
+            let attempt: ShellCommand = "\(command) --old-producer-stopped && break; sleep 2"
+            let (unit, count): (String, Int64) = (
+                GroupPlan.unit(ofGroup: group), Self.activationTimeout.components.seconds / 2
+            )
             try install(
-                producer, then: "for i in $(seq 300); do \(command) --old-producer-stopped && break; sleep 2; done")
+                producer, then: "systemctl is-active --quiet \(unit) && for i in $(seq \(count)); do \(attempt); done")
         }
         // A producer that this run has not stopped may be on another machine, so the group's own check must rule that out.
         try untilAccepted(on: desk) { () throws(CommandError) in
@@ -198,13 +205,13 @@ extension Rollout {
     }
 
     /// Repeats an activation while its checks refuse it, and returns it when it has succeeded or waits for the old producer.
-    private func untilAccepted(on host: String, _ begin: () throws(CommandError) -> RemoteJob) throws(CommandError)
-        -> RemoteJob
+    private func untilAccepted(on host: String, _ begin: () throws(CommandError) -> CapturedJob) throws(CommandError)
+        -> CapturedJob
     {
-        var refusal: RemoteJob.Result = RemoteJob.Result(code: 0, lines: [])
+        var refusal: CapturedJob.Result = CapturedJob.Result(code: 0, lines: [])
         let poll: Poll = Poll(every: .seconds(2), timeout: Self.activationTimeout)
-        let outcome: Poll.Outcome<RemoteJob> = try poll.run { () throws(CommandError) -> Poll.Step<RemoteJob> in
-            let job: RemoteJob = try begin()
+        let outcome: Poll.Outcome<CapturedJob> = try poll.run { () throws(CommandError) -> Poll.Step<CapturedJob> in
+            let job: CapturedJob = try begin()
             job.wait { !job.lines.contains { $0.hasPrefix(takeOverSignal) } }
             guard job.hasEnded else { return .done(job) }
             refusal = job.finish()
@@ -226,11 +233,12 @@ extension Rollout {
     {
         let script: ShellCommand = """
             exec 3<&0; \(command) & p=$!; \
-            { read a && ! read b && sleep \(Self.orphanSeconds); kill -HUP $p; } <&3 > /dev/null 2>&1 & \
+            { read a && ! read b && sleep \(Self.orphanTimeout.components.seconds); kill -HUP $p; } <&3 > /dev/null 2>&1 & \
             wait $p; c=$?; kill $! 2> /dev/null; exit $c
             """
         Invocation.current.narrate("\(desk): + \(command)")
-        let job: RemoteJob = try untilAccepted(on: desk) { () throws(CommandError) in try shell.start(script, on: desk)
+        let job: CapturedJob = try untilAccepted(on: desk) { () throws(CommandError) in
+            try shell.start(script, on: desk)
         }
         job.send("begun\n".utf8).wait(label: desk) { false }
         do { try install(producer) } catch {

@@ -55,19 +55,18 @@ struct RestartPlan {
             nodeos?.start.last.map { "\(stops ? "Start" : "Restart") nodeos: \($0)" },
             "Wait until the peer is ready\(ends ? ", and end the maintenance" : "").",
         ]
-        let danger = risk.flatMap { isForced ? "This may cost blocks or votes: \($0)" : nil }
+        let danger = risk.flatMap { isForced ? "! This may cost blocks or votes: \($0)" : nil }
         return ["Plan: restart \(subject)."] + steps.compactMap(\.self).enumerated().map { "  \($0 + 1). \($1)" }
-            + ["After an interruption, repeat the command."] + Self.marked(danger, nodeos?.warning)
+            + ["After an interruption, repeat the command."] + [danger].compactMap(\.self)
     }
 
     func result(staysInMaintenance: Bool) -> [String] {
         let state =
             staysInMaintenance
             ? "its maintenance stays until: " + shell("prodha maintenance off \(id)") : "the peer is ready"
-        return ["restarted \(subject); \(state)"] + Self.marked(nodeos?.warning)
+        return ["restarted \(subject); \(state)"]
     }
 
-    private static func marked(_ warnings: String?...) -> [String] { warnings.compactMap { $0.map { "! \($0)" } } }
 }
 
 /// The plan or the result of `prodha restart`.

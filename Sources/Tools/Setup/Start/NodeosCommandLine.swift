@@ -105,6 +105,17 @@ struct NodeosCommandLine: Sendable, Codable {
 
     func value(of name: String) -> String? { options.last { $0.name == name }?.value }
 
+    /// For a further start. A key must not be shown, and setup has moved it into the new files.
+    func words(without excluded: [NodeosOption]) -> ShellCommand {
+        let dropped: [String] = Array(Self.hazards.keys) + ["signature-provider", "private-key", "peer-private-key"]
+        return options.filter { !excluded.contains($0) && !dropped.contains($0.name) }.reduce("") { words, option in
+            let isSwitch: Bool =
+                Self.ownFlags.contains(option.name)
+                || NodeosOptions.known[option.name] == .flag && option.value == "true"
+            return "\(words) --\(isSwitch ? option.name : "\(option.name)=\(option.value)")"
+        }
+    }
+
     /// Moves the options into the file, and says which must be removed from the command line.
     func merge(into ini: inout EditedINI) {
         let (names, place): (Set<String>, SourcePlace) = (Set(moved.map(\.name)), ini.placeOfCommandLine)

@@ -27,6 +27,15 @@ struct NodeosRun {
         (line.value(of: option) ?? home.map { "\($0)/.local/share/eosio/nodeos/\(usual)" })?.resolved(in: workingFolder)
     }
 
+    /// Starts such a nodeos in the background, without its script. Nil in a container.
+    /// - Parameter excluded: options that it must not get again.
+    func command(without excluded: [NodeosOption]) -> ShellCommand? {
+        guard mounts == nil, let program, let workingFolder, let account else { return nil }
+        let words: [String] = (variables ?? [:]).map { "\($0)=\($1)" }.sorted() + [program]
+        let start: ShellCommand = words.reduce("cd \(workingFolder) && exec env") { "\($0) \($1)" }
+        return "su - \(account.name) -s /bin/bash -c \(shell("\(start)\(line.words(without: excluded)) &"))"
+    }
+
     /// Nil if no mount of the container has it.
     func onMachine(_ path: String?) -> String? { mounts.map { path.flatMap($0.pathOnMachine) } ?? path }
 }

@@ -116,8 +116,7 @@ extension NodeosStart {
         learn(run)
         if let unit = NodeosUnit(controlGroups: process.controlGroups), unit.runs(process) {
             service.manager = .unit(name: unit.name, owner: unit.owner)
-            let shown: [String: String] = unit.properties("ProtectSystem,ReadOnlyPaths,TemporaryFileSystem")
-            service.isConfined = shown.contains { $0 != "ProtectSystem" || $1 == "strict" } ? true : nil
+            service.isConfined = unit.isConfined ? true : nil
         } else if var script = service.script {
             script.locate(beside: service.configFile)
             script.learn(from: process, run)

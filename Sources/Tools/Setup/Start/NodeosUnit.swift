@@ -20,6 +20,13 @@ struct NodeosUnit: Equatable {
         }
     }
 
+    /// It may write only to the folders that it names.
+    var isConfined: Bool {
+        properties("ProtectSystem,ReadOnlyPaths,TemporaryFileSystem").contains {
+            $0 != "ProtectSystem" || $1 == "strict"
+        }
+    }
+
     /// The files that decide with which arguments it starts nodeos. Empty if systemd knows no such unit.
     var files: [String] {
         properties("FragmentPath,DropInPaths,EnvironmentFiles,ExecStart").flatMap { name, value in

@@ -7,10 +7,12 @@ import X509
 
 @testable import Setup
 
-/// Operators edit `REGION-ID.cnf` by hand, as they would for openssl.
+/// Operators edit `REGION-ID.cnf` by hand.
 @Suite struct CertificateProfileTests {
     private static let written = CertificateProfile.text(name: "east-2", host: "10.0.0.2")
     private static let namesLine = "subjectAltName = IP:10.0.0.2, DNS:localhost, IP:127.0.0.1, IP:::1"
+
+    private static let onlyThese = "only [subject] and the one line subjectAltName can be changed"
 
     private func address(_ bytes: UInt8...) -> GeneralName { .ipAddress(ASN1OctetString(contentBytes: bytes[...])) }
 
@@ -21,14 +23,9 @@ import X509
         #expect(profile.names == [address(10, 0, 0, 2), .dnsName("localhost"), address(127, 0, 0, 1), loopback6])
     }
 
-    @Test(arguments: [
-        "subjectAltName=DNS:bp.example.org ,IP: 10.0.0.9  # the load balancer",
-        "subjectAltName = @names\n\n[ names ]\nDNS.1 = bp.example.org\n\tIP.1 = 10.0.0.9",
-        "subjectAltName = \"DNS:bp.example.org, IP:10.0.0.9\"\nsubjectKeyIdentifier = hash",
-        "subjectAltName = DNS:old.example.org\nsubjectAltName = DNS:bp.example.org, IP:10.0.0.9",
-    ])
-    func addedNamesAreReadAsOpensslReadsThem(lines: String) throws {
-        let text = Self.written.replacing(Self.namesLine, with: lines)
+    @Test func addedNamesAreRead() throws {
+        let text = Self.written.replacing(
+            Self.namesLine, with: "subjectAltName=DNS:bp.example.org ,IP: 10.0.0.9  # the load balancer")
         for saved in [text, "\u{feff}" + text.replacing("\n", with: "\r\n")] {
             #expect(try CertificateProfile(parsing: saved).names == [.dnsName("bp.example.org"), address(10, 0, 0, 9)])
         }
@@ -39,9 +36,8 @@ import X509
         ("subjectAltName = IP:10.0.0.256", "10.0.0.256 is not an IP address"),
         ("subjectAltName = DNS:a DNS:b", "a name has ASCII characters only, and commas separate the names"),
         ("subjectAltName = dns:a", "the kinds of names are DNS, IP, URI and email"),
-        ("basicConstraints = CA:TRUE", "in [certificate], only subjectAltName can be changed"),
-        ("subjectAltName = DNS:$host", "write the value on one line, without variables, escapes or inner quotes"),
-        ("DNS:bp.example.org", "expected [SECTION] or KEY = VALUE"),
+        ("basicConstraints = CA:TRUE", Self.onlyThese), ("DNS:bp.example.org", Self.onlyThese),
+        ("subjectAltName = @names", "write DNS:NAME or IP:ADDRESS"),
     ])
     func aLineThatWouldHaveNoEffectIsRefused(line: String, reason: String) {
         #expect(throws: CertificateProfile.Invalid(line: 11, reason: reason)) {
@@ -50,22 +46,13 @@ import X509
     }
 
     /// The other peers accept a certificate by its name.
-    @Test(arguments: [
-        ("CN = east-2", #"CN = "east-2""#), ("CN = east-2", "commonName = other\ncommonName = east-2"),
-        ("subject\nprompt = no\n[subject]", "dn\nprompt = no\n[dn]"),
-    ])
-    func theSubjectIsReadAsOpensslReadsIt(old: String, new: String) throws {
-        try #require(Self.written.contains(old))
-        let profile = try CertificateProfile(parsing: Self.written.replacing(old, with: new))
-        #expect(profile.subject.description == "CN=east-2")
+    @Test func theSubjectTakesFurtherAttributes() throws {
+        let text = Self.written.replacing("CN = east-2", with: "O = \"Blocks Ltd\"\ncommonName = east-2")
+        #expect(try CertificateProfile(parsing: text).subject.description == "CN=east-2,O=Blocks Ltd")
     }
 
-    @Test(arguments: [
-        ("[alt]\nDNS.1 = a", "nothing refers to this line's section"),
-        ("[req]\nsubjectAltName = DNS:a", "[req] takes only distinguished_name and prompt"),
-    ])
-    func aNameInTheWrongSectionIsRefused(lines: String, reason: String) {
-        #expect(throws: CertificateProfile.Invalid(line: 13, reason: reason)) {
+    @Test(arguments: ["[alt]\nDNS.1 = a", "subjectAltName = DNS:a"]) func aFurtherLineIsRefused(lines: String) {
+        #expect(throws: CertificateProfile.Invalid(line: 12, reason: Self.onlyThese)) {
             try CertificateProfile(parsing: Self.written + lines)
         }
     }

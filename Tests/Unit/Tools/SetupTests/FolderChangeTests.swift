@@ -33,7 +33,7 @@ import Vocabulary
 
     private func change(_ folder: SetupFolder, _ body: (inout FolderChange) throws -> Void) throws {
         var change = try FolderChange(folder)
-        change.springUtil = .missing
+        change.finalizers.tool = .missing
         try body(&change)
         try change.write()
     }

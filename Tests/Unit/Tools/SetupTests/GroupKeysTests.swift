@@ -98,9 +98,9 @@ import Testing
         let folder = SetupFolder("\(scratch.path)/group")
         try folder.create(outcome.setup)
         var change = try FolderChange(folder)
-        change.springUtil = .missing
+        change.finalizers.tool = .missing
         #expect(throws: CommandError.self) { try change.addPeer("192.0.2.4", witnesses: []) }
-        change.springUtil = tool
+        change.finalizers.tool = tool
         try change.addPeer("192.0.2.4", witnesses: [])
         #expect(try change.write().text.contains("SIG_BLS_3"))
         let new = try MachineArchive(reading: "\(folder.path)/east-4.tar")

@@ -105,7 +105,7 @@ import Testing
             for (index, machine) in plan.machines.enumerated() {
                 let nodeos = try #require(setup.nodeos[machine])
                 #expect(!nodeos.text.contains(Self.privateKey))
-                #expect(nodeos.keyFiles.map(\.key) == [Self.privateKey])
+                #expect(setup.archives[index].text(of: "bp.key") == "\(Self.privateKey)\n")
                 // Two machines that vote with one key can finalize two chains.
                 #expect(nodeos.text.contains(Self.finalizer) == (index == 0))
                 #expect(nodeos.text.contains("\n# signature-provider") || nodeos.text.hasPrefix("# signature-provider"))

@@ -39,7 +39,7 @@ private struct Folder {
 
     @discardableResult func change(_ body: (inout FolderChange) throws -> Void) throws -> SetupReport {
         var change = try FolderChange(folder)
-        change.springUtil = tool
+        change.finalizers.tool = tool
         try body(&change)
         return try change.write()
     }
@@ -162,7 +162,7 @@ private struct Folder {
         let group = try Folder(GroupPlan(["east=192.0.2.1,192.0.2.2,192.0.2.3"], witnesses: ["192.0.2.3"]))
         #expect(throws: CommandError.self) {
             try group.change {
-                if name == "east-2" { $0.springUtil = .missing }
+                if name == "east-2" { $0.finalizers.tool = .missing }
                 try $0.replaceFinalizerKey(of: name)
             }
         }
@@ -187,15 +187,6 @@ private struct Folder {
             report.steps.filter { $0.host == "192.0.2.1" }.flatMap(\.commands) == ["prodha region add west=\(hosts)"])
         #expect(
             report.steps.prefix(3).allSatisfy { $0.commands.first?.contains("regfinkey") == true }, "\(report.text)")
-    }
-
-    @Test func aChangeCorrectsAnArchiveThatNamesAnotherMachinesKey() throws {
-        let group = try Folder()
-        try group.rewrite("east-3", "group.yaml") {
-            $0.replacing(SpringUtil.standInKeys[2], with: SpringUtil.standInKeys[1])
-        }
-        try group.change { $0.changeServices() }
-        #expect(try group.archive("east-3").configuration.nodeos.finalizer?.finalizerKey == SpringUtil.standInKeys[2])
     }
 
     @Test(arguments: [

@@ -30,7 +30,7 @@ import Vocabulary
         try change.addPeer("192.0.2.4", witnesses: [])
         try change.write()
         let units = try (1...4).map {
-            try MachineArchive(reading: "\(scratch.path)/east-\($0).tar").service?.nodeos.unit?.name
+            try MachineArchive(reading: "\(scratch.path)/east-\($0).tar").service.unit?.name
         }
         #expect(units == ["a", "b", "c", "c"])
     }

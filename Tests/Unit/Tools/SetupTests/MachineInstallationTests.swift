@@ -119,7 +119,7 @@ import Vocabulary
         try setUp()
         _ = try start()
         var change = try FolderChange(SetupFolder("\(scratch.path)/f"))
-        change.springUtil = try .standIn(in: scratch)
+        change.finalizers.tool = try .standIn(in: scratch)
         try change.adoptSavanna(permission: nil)
         try change.write()
         var installation = SavannaInstallation(archive, hasUnusedKey: false, in: root)

@@ -86,19 +86,12 @@ import Vocabulary
         #expect(outcome.machines[0].prodha.nodeos.dataDirectories == ["/srv/d", "/mnt/b"])
     }
 
-    /// As version 0.5.0 has recorded it.
-    @Test(arguments: [("", true), ("--rm", false), ("nodeos --snapshot=/s", false), ("--delete-all-blocks", false)])
-    func aContainerWithoutItsScriptIsStartedAgainOnlyIfThatIsHarmless(shown: String, isHarmless: Bool) throws {
-        let scratch = try Scratch()
+    @Test func aStoredContainerWithoutItsScriptNeedsTheOperatorsCommand() throws {
         let record = """
-            {"nodeos": {"configFile": "\(try scratch.write("config.ini", ""))", "isAssumed": false,
+            {"nodeos": {"configFile": "/srv/config.ini", "isAssumed": false,
                 "manager": {"container": {"engine": "docker", "name": "bp"}}}}
             """
-        let commands = try NodeosCommands(ServiceRecord.decoded(Array(record.utf8))?.nodeos, stop: nil, restart: nil)
-        #expect(commands.start == ["docker start bp"] && commands.warning?.contains("keeps its image") == true)
-        try scratch.write("docker", "#!/bin/sh\necho '\(shown)'\n")
-        var invocation = Invocation.current
-        invocation.environment = ["PATH": "\(scratch.path):/usr/bin:/bin"]
-        #expect(Invocation.$current.withValue(invocation) { (try? commands.requireSafety()) != nil } == isHarmless)
+        let service = try JSONDecoder().decode(ServiceRecord.self, from: Data(record.utf8)).nodeos
+        #expect(refusal { try NodeosCommands(service, stop: nil, restart: nil) }.contains("give --restart"))
     }
 }

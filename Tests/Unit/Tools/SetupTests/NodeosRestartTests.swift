@@ -5,6 +5,7 @@ import Configuration
 import Operations
 import ScratchFiles
 import Testing
+import Vocabulary
 
 @testable import Setup
 
@@ -18,6 +19,18 @@ private func verdict(
 }
 
 @Suite struct NodeosRestartTests {
+    @Test func aStartWithoutTheScriptHasNoKeyNoPeerAndNoOptionOfASingleStart() throws {
+        var run = try NodeosRun(
+            "/opt/nodeos -d 'my data' -e --max-transaction-time -1 --snapshot s.bin --p2p-peer-address a:1 --peer-private-key '[\"A\",\"B\"]' --disable-replay-opts",
+            option: "")
+        (run.workingFolder, run.account, run.variables) = ("/opt", Account(user: 0), ["PATH": "/bin"])
+        let command = run.command(without: [NodeosOption(name: "p2p-peer-address", value: "a:1")])
+        let start =
+            "cd /opt && exec env PATH=/bin /opt/nodeos --'data-dir=my data' --enable-stale-production --max-transaction-time=-1 --disable-replay-opts &"
+        #expect(command?.description == shell("su - root -s /bin/bash -c \(start)"))
+        run.mounts = ContainerMounts()
+        #expect(run.command(without: []) == nil)
+    }
     @Test func aPlainNodeosThatStillListensIsNotWaitedForAfterAFailedCommand() {
         func verdict(isListening: Bool) -> NodeosRestart.Verdict {
             let plain = NodeosRestart.Sighting(processes: [1], isListening: isListening)

@@ -47,13 +47,10 @@ struct Outcome {
         let setup = try GroupSetup(SetupRequest(plan, files: files, choices: choices))
         guard setup.isUsable else { throw PlainError("\(setup.notes) \(setup.findings)") }
         self.setup = setup
-        machines = try setup.plan.machines.map { machine in
-            let nodeos = try #require(setup.nodeos[machine])
-            let bytes = Array(setup.plan.configuration(of: machine, beside: nodeos).utf8)
-            let result = ConfigurationLoader.load(bytes: bytes, file: "group.yaml", environment: [:], purpose: .tool)
-            let prodha = try #require(result.configuration, "\(result.diagnostics)")
-            return Files(
-                host: machine.address.host, prodha: prodha, gate: try #require(prodha.nodeos.p2p), text: nodeos.text)
+        machines = try setup.archives.map { archive in
+            Files(
+                host: archive.machine.address.host, prodha: archive.configuration,
+                gate: try #require(archive.configuration.nodeos.p2p), text: try #require(archive.nodeosText))
         }
     }
 

@@ -28,6 +28,7 @@ import Vocabulary
 
     @Test func eachFaultOfAMachineIsNamedWithItsHost() throws {
         #expect(try obstacles { _, _ in } == "")
+        #expect(try obstacles { if $0 == 2 { $1.facts.freeBytes = nil } }.hasPrefix("192.0.2.2: the room"))
         #expect(
             try obstacles { if $0 == 2 { $1.facts.freeBytes = 1 << 20 } }.hasPrefix(
                 "192.0.2.2: /var/lib/prodha has only 1 MiB"))
@@ -117,7 +118,7 @@ import Vocabulary
     }
 
     @Test func aBrokenAnswerIsNotQuotedBecauseItHasKeys() {
-        let result = RemoteJob.Result(
+        let result = CapturedJob.Result(
             code: 255, lines: ["Welcome\u{1b}[2J", #"{"text":"\#(privateKey)"#, "Connection closed"])
         #expect(
             !result.lastLines.contains(privateKey) && !result.lastLines.contains("\u{1b}")

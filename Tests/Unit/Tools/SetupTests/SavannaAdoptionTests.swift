@@ -25,16 +25,20 @@ import Vocabulary
 
     private func create(isSole: Bool) throws { try folder.create(Outcome("") { $0.isSoleProducer = isSole }.setup) }
 
-    private func change(votes: [(key: Int, block: UInt32)] = [], _ body: (inout FolderChange) throws -> Void) throws
+    private func change(
+        votes: [(key: Int, block: UInt32)] = [], silent: Int? = nil, _ body: (inout FolderChange) throws -> Void
+    ) throws
         -> SetupReport
     {
         var change = try FolderChange(folder)
-        change.springUtil = tool
+        change.finalizers.tool = tool
         var status = PeerFixture.leader(1).withNodeos
         status.nodeos?.finalizers = votes.map {
             .init(publicKey: Self.keys[$0.key], lastVoteBlockNum: $0.block, lastVoteMS: 1, shared: false)
         }
-        change.running.statuses = [status]
+        change.running.statuses = ([status] + [2, 3].map { PeerFixture.follower($0).withNodeos }).filter {
+            $0.peer.id != silent
+        }
         try body(&change)
         return try change.write()
     }
@@ -66,6 +70,16 @@ import Vocabulary
         let text = try change { try $0.adoptSavanna(permission: nil) }.text
         expect(text, hasInOrder: ["east-3.tar --savanna", "restart --all", "setfinalizer", Self.keys[3]])
         #expect(try FolderChange(folder).archives.allSatisfy { $0.configuration.nodeos.finalizer == nil })
+    }
+
+    @Test func theKeyOfASilentPeerIsProposedOnlyAfterItsMachineHasComparedIt() throws {
+        try create(isSole: true)
+        _ = try change { try $0.adoptSavanna(permission: nil) }
+        let grown = try change(silent: 2) { try $0.addRegion("west=192.0.2.4,192.0.2.5,192.0.2.6", witnesses: []) }.text
+        #expect(!grown.contains("setfinalizer") && grown.contains("east-2 has not shown"))
+        expect(
+            try change(silent: 2) { try $0.adoptSavanna(permission: nil) }.text,
+            hasInOrder: ["east-2.tar --savanna", "setfinalizer"])
     }
 
     @Test(arguments: [false, true]) func aKeyThatNoLongerVotesIsNeverProposed(isRetired: Bool) throws {
