@@ -23,12 +23,13 @@ COMMON = ('Symptom', 'Danger', 'Steps', 'Check', 'If it fails')
 # The sections that are executed, by page. None stands for all of them.
 SECTIONS = {
     'take-over.md': None, 'members.md': None, 'quorum-lost.md': None, 'disks-lost.md': None,
-    'troubleshooting.md': ('Two groups have formed',), 'recovery.md': ('What prodha survive does',),
+    'troubleshooting.md': ('Two groups have formed',), 'recovery.md': ('What prodha survive does', 'Leave prodha without a quorum'),
+    'setup-details.md': ('Files that were written by hand',),
     'disaster-recovery.md': ('Add a region', 'Drill'),
-    'install.md': (OPEN_PORTS,),
-    'operations.md': (COPY, 'Change config.ini', 'Change group.yaml', 'Upgrade nodeos', COMPOSE, 'A test network was reset'),
+    'install.md': (OPEN_PORTS,), 'containers.md': (COMPOSE,),
+    'operations.md': (COPY, 'Change config.ini', 'Change group.yaml', 'Upgrade nodeos', 'A test network was reset'),
     'security.md': ('Let a login inspect the group', 'Rotate the signing key', 'Rotate the finalizer keys', 'Renew the certificates'),
-    'upgrading.md': ('Leave prodha', 'Go back', 'Leave prodha without a quorum')}
+    'upgrading.md': ('Leave prodha', 'Go back')}
 # `first-day` executes both of these, and `run` all sections but the second.
 TAKE_OVER = ('4. Start the witness and the backup', '5. Let the group wait for the producer', '6. Restart the producer')
 ONLY_FIRST_DAY = (
