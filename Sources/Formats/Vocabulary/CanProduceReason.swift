@@ -140,8 +140,8 @@ public struct CanProduceReason: Word {
         "nodeos_other_producers", .trouble, clause: "but the chain has other producers",
         "The group expects to make all blocks, but the chain has other producers; write nodeos.producers into every file.",
         remedy: """
-            See [A group without \
-            `nodeos.producers`](../guides/public-chain.md).
+            See [When the chain gets other \
+            producers](../guides/private-chain.md#when-the-chain-gets-other-producers).
             """)
     public static let nodeosLinkPastGate = Self(
         "nodeos_link_past_gate", .trouble, clause: "but its \(NodeosFault.linkPastGate.text)",
