@@ -14,7 +14,14 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
     case sendTransaction = "send_transaction"
     case sendTransaction2 = "send_transaction2"
 
-    public var path: String { "/v1/chain/\(rawValue)" }
+    /// Literals, because each request is compared with them.
+    public var path: String {
+        switch self {
+        case .pushTransaction: "/v1/chain/push_transaction"
+        case .sendTransaction: "/v1/chain/send_transaction"
+        case .sendTransaction2: "/v1/chain/send_transaction2"
+        }
+    }
 
     /// Largest body in bytes: nodeos's default for `max-body-size`.
     public static let longestBody = 2 << 20

@@ -89,7 +89,8 @@ final class ServerConnection: ChannelInboundHandler {
         self.context = context
         timeout = MovingTimeout(on: context.eventLoop)
         remoteAddress = context.remoteAddress
-        rejecter.onBytes = { [weak self] in self?.bytesArrived() }
+        // The rejecter drops this when it is removed. A weak reference would slow down each use of this object.
+        rejecter.onBytes = bytesArrived
         setTimeout(unlessTrusted == nil ? limits.openingTime : limits.surplusTime)
         if origin.isLocal { clientAccount = context.channel.remoteAccount }
     }
@@ -191,7 +192,7 @@ final class ServerConnection: ChannelInboundHandler {
             setTimeout(nil)
             // In another turn of the loop: a client may pipeline thousands of requests in one packet, and other
             // connections have to get their turn.
-            context.eventLoop.assumeIsolated().execute { [weak self] in self?.callHandler() }
+            context.eventLoop.assumeIsolated().execute(callHandler)
         // The rest of a request that was rejected.
         default: break
         }
@@ -337,10 +338,10 @@ final class ServerConnection: ChannelInboundHandler {
         }
         server.heldAnswerBytes += held
         let written = context.eventLoop.makePromise(of: Void.self)
-        written.futureResult.assumeIsolated().whenComplete { [weak self, server] result in
+        written.futureResult.assumeIsolated().whenComplete { [self] result in
             server.heldAnswerBytes -= held
             if case .success = result, keepAlive { return }
-            self?.context?.close(promise: nil)
+            self.context?.close(promise: nil)
         }
         // The phase must change first, because writing the end lets the next request in.
         phase = keepAlive ? .idle : .ending

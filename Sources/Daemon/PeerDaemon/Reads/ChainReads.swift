@@ -14,11 +14,13 @@ import ReplicatedState
 /// nodeos shows every block that it has, and the state that its head made. So only a nodeos whose head is committed or public
 /// is asked, and never for a block beside its chain. The leader's is the last resort, and only for blocks.
 enum ChainReads {
-    /// The most reads that a peer has at its nodeos, or at other peers. Further ones wait.
+    /// The most reads that a peer has at its nodeos, or at other peers. Further ones wait. See `ReadPlaces`.
     static let most = 32
     /// One for each connection of the API, and room for those of other peers.
     static let mostWaiting: Int = 2 * NodeAPI.maxConnections
     static let timeout = TimeAmount.seconds(10)
+    /// For a place at a nodeos that answers. If that stalls, the guard revokes the permits much sooner.
+    static let longestWait: TimeAmount = .seconds(60)
     /// Limit for a read at another peer, which may first wait for its nodeos to catch up.
     static let peerTimeout = Duration.seconds(13)
 

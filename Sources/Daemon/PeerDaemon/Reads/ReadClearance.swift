@@ -37,7 +37,7 @@ final class ReadClearance {
     private static let firstPause: Duration = .milliseconds(2)
     private static let longestPause: Duration = .milliseconds(50)
     /// A read may wait for its place, and then for nodeos.
-    private static let longestUse: Duration = Duration(ChainReads.timeout) * 2
+    private static let longestUse: Duration = Duration(ChainReads.longestWait + ChainReads.timeout)
 
     private struct Grant {
         let read: ChainRead

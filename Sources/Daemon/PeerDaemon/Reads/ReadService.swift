@@ -30,13 +30,15 @@ final class ReadService {
 
     private let node: Node
     private let lane: Lane
+    private let places: NIOLoopBoundBox<ReadPlaces>
     private let permit: SharedResult<ReadPermit> = SharedResult(lifetime: permitLifetime)
     private let info: SharedResult<Response> = SharedResult(lifetime: infoLifetime)
 
     /// - Parameter queue: of the API's loop.
     init(_ node: Node, queue: WorkQueue) {
         self.node = node
-        lane = queue.lane(Lane.Limits(jobs: ChainReads.mostWaiting, openJobs: ChainReads.most))
+        lane = queue.lane(Lane.Limits(jobs: ChainReads.mostWaiting, openJobs: ReadPlaces.range.lowerBound))
+        places = NIOLoopBoundBox(ReadPlaces(), eventLoop: queue.eventLoop)
     }
 
     func serve(_ request: Request) -> EventLoopFuture<Response> {
@@ -72,7 +74,7 @@ final class ReadService {
 
     private func readHere(_ request: Request, under permit: ReadPermit) -> EventLoopFuture<Response> {
         let (loop, lane): (any EventLoop, Lane) = (lane.eventLoop, lane)
-        let deadline: NIODeadline = loop.now + ChainReads.timeout
+        let deadline: NIODeadline = loop.now + ChainReads.longestWait
         let handler: RemoteHandler = RemoteHandler(anywhereFor: loop) { [node] request in
             guard let reader: NodeosReader = node.reader, reader.holds(permit) else {
                 return loop.makeFailedFuture(ReadElsewhere.revoked)
@@ -83,8 +85,10 @@ final class ReadService {
             return reader.read(request, under: permit)
         }
         let sender: Sender = Sender(request.origin, topic: ChainReads.topic(of: request))
-        return handler.handle(request, through: lane, topic: sender.topic, from: loop) { _, time in
-            lane.close(cost: time, of: sender)
+        return handler.handle(request, through: lane, topic: sender.topic, from: loop) { [places] response, time in
+            let freed: Int = places.value.readEnded(
+                after: response == nil ? nil : time, othersWait: lane.waiting.jobs > 0)
+            lane.close(cost: time, of: sender, freeing: freed)
         }
     }
 }

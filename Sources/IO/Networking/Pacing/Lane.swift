@@ -92,10 +92,12 @@ public struct Lane: Sendable {
     }
 
     /// Ends an open job.
-    /// - Parameter cost: the time that it has taken since it ran.
-    public func close(cost: TimeAmount, of sender: Sender) {
+    /// - Parameters:
+    ///   - cost: the time that it has taken since it ran.
+    ///   - places: any other number than 1 changes how many jobs may be open from now on.
+    public func close(cost: TimeAmount, of sender: Sender, freeing places: Int = 1) {
         charge(cost, to: sender)
-        queue.state.withLockedValue { $0.lanes[index].openings? += 1 }
+        queue.state.withLockedValue { $0.lanes[index].openings? += places }
         queue.wake()
     }
 }

@@ -32,7 +32,7 @@ import Vocabulary
         ///   - nodeos: answers a call.
         /// - Returns: the bodies of the responses.
         func read(
-            _ calls: [String], permits: [Bool] = [true],
+            _ calls: [String], permits: [Bool] = [true], delay: TimeAmount = .milliseconds(1),
             nodeos: @escaping @Sendable (Request) -> Response = { _ in .text(.ok, "here") }
         ) async throws -> [String] {
             try await loop.flatSubmit {
@@ -40,7 +40,7 @@ import Vocabulary
                     seen.withLockedValue {
                         ($0.calls, $0.open, $0.mostOpen) = ($0.calls + 1, $0.open + 1, max($0.mostOpen, $0.open + 1))
                     }
-                    return loop.scheduleTask(in: .milliseconds(1)) {
+                    return loop.scheduleTask(in: delay) {
                         seen.withLockedValue { $0.open -= 1 }
                         return nodeos(request)
                     }.futureResult
@@ -78,6 +78,22 @@ import Vocabulary
         let answers = try await rig.read(Array(repeating: "get_account", count: 100))
         #expect(answers == Array(repeating: "here", count: 100))
         #expect(rig.seen.withLockedValue { $0.calls == 100 && $0.mostOpen <= ChainReads.most })
+    }
+
+    @Test func aNodeosThatIsSlowForEachReadGetsFewAtATime() async throws {
+        let answers = try await rig.read(
+            Array(repeating: "get_block", count: 12), delay: ReadPlaces.longestQuickRead * 2)
+        #expect(answers == Array(repeating: "here", count: 12))
+        #expect(rig.seen.withLockedValue(\.mostOpen) <= ReadPlaces.range.lowerBound)
+    }
+
+    @Test(arguments: [(TimeAmount.milliseconds(101), true), (nil, true), (.zero, false)] as [(TimeAmount?, Bool)])
+    func placesGrowOnlyWhileQuickReadsWait(time: TimeAmount?, othersWait: Bool) {
+        var places = ReadPlaces()
+        let gained = (0..<100).map { _ in places.readEnded(after: .milliseconds(100), othersWait: true) - 1 }
+        #expect(places.count == 32 && gained.reduce(0, +) == 28)
+        let freed = (0..<32).map { _ in places.readEnded(after: time, othersWait: othersWait) }
+        #expect(places.count == 4 && freed == Array(repeating: 0, count: 28) + [1, 1, 1, 1])
     }
 
     @Test func anAnswerIsDroppedIfNodeosMayHaveBegunToProduceMeanwhile() async throws {
