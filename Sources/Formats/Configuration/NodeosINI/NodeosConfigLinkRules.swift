@@ -59,6 +59,17 @@ extension NodeosConfigRules {
         let ample = max(NodeosP2PAddress.ampleLinks, gate?.mostLinks ?? 0)
         checkLimit("p2p-max-nodes-per-host", missing: 1, unlimited: "\(ample)") { $0 < 0 }
         checkListening()
+        checkAdvertised()
+    }
+
+    /// Leap takes any text. Only a file that needs Spring is known to fail (its `net_plugin.cpp`).
+    private func checkAdvertised() {
+        for entry in config["p2p-server-address"] where NodeosP2PAddress(entry.value) == nil {
+            report(
+                entry, as: isForSpring ? .error : .warning,
+                "\(entry.value.quoted) is not host:port, and Spring does not start",
+                "add the port at which other nodes reach this machine")
+        }
     }
 
     // MARK: - Outgoing links

@@ -44,7 +44,7 @@ struct NodeosConfigRules {
     func flag(_ name: String, missing: Bool = false) -> Bool { config.flag(name, missing: missing) }
 
     /// Whether only Spring starts with this file. Other files may be for Leap 4 or 5.
-    private var isForSpring: Bool {
+    var isForSpring: Bool {
         config.entries.contains {
             NodeosOptions.sinceSpring.contains($0.name)
                 || $0.name == "signature-provider" && NodeosSignatureProvider($0.value)?.isFinalizer == true

@@ -73,6 +73,10 @@ public struct CertificateAuthority: Sendable {
                     + "run prodha setup --add-peer HOST")
         }
         let profile = try profile(of: name)
+        guard profile.commonNames == [name] else {
+            throw .cannotWrite(
+                "\(file("\(name).cnf")): the other peers know this peer by its name, so keep CN = \(name)")
+        }
         let (root, rootKey) = try signer()
         let key = Certificate.PrivateKey(P256.Signing.PrivateKey())
         return try making("a certificate for \(name)") {

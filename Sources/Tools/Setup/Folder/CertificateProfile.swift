@@ -20,6 +20,9 @@ struct CertificateProfile {
 
     let subject: DistinguishedName
     let names: [GeneralName]
+    var commonNames: [String] {
+        subject.joined().filter { $0.type == .RDNAttributeType.commonName }.compactMap { String($0.value) }
+    }
 
     static func text(name: String, host: String, invitation: PeerInvitation? = nil) -> String {
         let isAddress = host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." }

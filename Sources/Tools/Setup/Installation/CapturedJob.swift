@@ -13,8 +13,8 @@ final class CapturedJob {
         var lines: [String]
 
         /// For a message. A document may have keys, so it is left out.
-        var lastLines: String {
-            lines.filter { !$0.contains("{\"") }.suffix(3).map { printable($0.trimmed, limit: 400) }.joined(
+        func lastLines(_ count: Int = 3) -> String {
+            lines.filter { !$0.contains("{\"") }.suffix(count).map { printable($0.trimmed, limit: 400) }.joined(
                 separator: " ")
         }
     }

@@ -108,7 +108,7 @@ public struct MachineStart {
         try MachineShell.run(enable)
         if let failureOfScript {
             throw .commandFailed(
-                "\(failureOfScript). For now, nodeos runs behind the gates with its former arguments, and \(unit) runs. Correct the start, because each later restart needs it, and repeat this command"
+                "\(failureOfScript). For now, nodeos runs behind the gates with its former arguments, and logs to journalctl -t nodeos. \(unit) runs. Each later restart needs a start that works, so correct it, and test it with prodha restart nodeos"
             )
         }
         if units.contains(unit) { report.summary.append("started \(unit)") }

@@ -60,10 +60,11 @@ public struct RunningNodeos: Hashable, Sendable, Codable {
     var hasSavanna = false
     /// Those of the active policy, and the registered ones of the producers that were asked for.
     var finalizerKeys: Set<FinalizerKey> = []
-    /// Those of the active policy.
+    /// Those of the active and the pending policy.
     var countedFinalizerKeys: Set<FinalizerKey> = []
     /// Read last, so all of the above is in this block or an earlier one.
     var head: Head?
+    var hasCurrentHead: Bool { head.map { Double($0.ageMS) <= Thresholds.currentHead.value } ?? false }
 
     static func ask(at address: String, about own: [String]) throws(CommandError) -> RunningNodeos {
         let url: ServiceURL
@@ -80,9 +81,10 @@ public struct RunningNodeos: Hashable, Sendable, Codable {
                 running.finalizerKeys.formUnion(
                     try sendIfServed(.finalizerKeys(of: name, contract: Name("eosio")), to: url) ?? [])
             }
-            let policy = try sendIfServed(.finalizerInfo, to: url)?.active ?? []
-            running.hasSavanna = !policy.isEmpty
-            running.countedFinalizerKeys = Set(policy.compactMap { FinalizerKey(text: $0.publicKey) })
+            let policies: FinalizerInfo? = try sendIfServed(.finalizerInfo, to: url)
+            running.hasSavanna = policies?.active.isEmpty == false
+            running.countedFinalizerKeys = Set(
+                policies.map { $0.active + $0.pending }?.compactMap { FinalizerKey(text: $0.publicKey) } ?? [])
             running.finalizerKeys.formUnion(running.countedFinalizerKeys)
             let info = try send(.info, to: url)
             (running.versionText, running.chainID) = (

@@ -40,6 +40,8 @@ public struct MachineFacts: Codable {
         /// Nil if it serves no chain API.
         var chain: RunningNodeos?
         var stateBytes: UInt64 = 0
+        /// That of its program, where `spring-util` may lie, too.
+        var programFolder: String?
         /// It runs with a producer's name and a key of its own, and is not paused.
         var mayProduce: Bool = false
         /// The chain accepts its keys.
@@ -153,6 +155,7 @@ extension MachineFacts.Nodeos {
         let lines: ProviderLines = ProviderLines(options.all.map { "\($0.name) = \($0.value)" }.joinedLines)
         let addresses: [ServiceURL] = options.httpAddresses
         stateBytes = MachineNodeos(process)?.stateBytes ?? 0
+        programFolder = process.hasOwnRoot ? nil : process.run?.program?.parentFolder
         for url in addresses where chain == nil {
             chain = try? RunningNodeos.ask(at: url.description, about: lines.producers)
             isPermitted = permission.flatMap { try? RunningNodeos.permits($0, at: url) }

@@ -77,7 +77,7 @@ final class RemoteShell {
         case 12: access[host] = .password(try password(for: host))
         default:
             throw .unreachable(
-                "cannot log in on \(host): \(answer.lastLines). Make `ssh \(host)` work, and repeat this")
+                "cannot log in on \(host): \(answer.lastLines()). Make `ssh \(host)` work, and repeat this")
         }
     }
 
@@ -92,21 +92,17 @@ final class RemoteShell {
             let answer: CapturedJob.Result = try job("sudo -S -k -p '' true", on: host).send("\(password)\n".utf8)
                 .finish()
             if answer.code == 0 { return password }
-            reason = answer.lastLines
+            reason = answer.lastLines()
         }
         throw .denied("cannot use sudo on \(host): \(reason)")
     }
 
-    /// getpass(3) would also switch ^C off.
+    /// Bash gives the terminal its echo back after ^C, too. getpass(3) would switch ^C off.
     private static func askSilently(_ question: String) -> String? {
-        var former: termios = termios()
-        guard tcgetattr(STDIN_FILENO, &former) == 0 else { return nil }
-        var silent: termios = former
-        silent.c_lflag = silent.c_lflag & ~tcflag_t(ECHO) | tcflag_t(ECHONL)
-        tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent)
-        defer { tcsetattr(STDIN_FILENO, TCSANOW, &former) }
-        Invocation.current.sink.writeError(question)
-        return readLine()
+        let script: String = shell(
+            #"{ IFS= read -rsp \#(question) p; echo >&2; } < /dev/tty 2> /dev/tty && echo "=$p""#)
+        let answer: CapturedJob.Result? = try? CapturedJob(["bash", "-c", script], isolation: .none).finish()
+        return answer?.code == 0 ? answer?.lines.last.map { String($0.dropFirst()) } : nil
     }
 
     /// The job's input stays open until `finish`.

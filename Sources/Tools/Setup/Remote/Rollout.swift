@@ -63,7 +63,7 @@ public final class Rollout {
         // A login may print text of its own.
         guard answer.code == 0, let json = answer.lines.last(where: { $0.hasPrefix("{") }),
             let facts = try? JSONDecoder().decode(MachineFacts.self, from: Data(json.utf8))
-        else { throw .commandFailed("\(host) has not described itself: \(answer.lastLines)") }
+        else { throw .commandFailed("\(host) has not described itself: \(answer.lastLines())") }
         return facts
     }
 
@@ -76,7 +76,7 @@ public final class Rollout {
         let shown: CapturedJob.Result = try shell.start("prodha --version", on: host).finish()
         guard shown.lines.contains(where: { $0.hasPrefix(choices.version) }) else {
             throw .refused(
-                .cannotRun, "\(host) needs the package of \(choices.version.trimmed), and says: \(shown.lastLines)")
+                .cannotRun, "\(host) needs the package of \(choices.version.trimmed), and says: \(shown.lastLines())")
         }
         if try shell.start("flock -n \(Self.lock) true", on: host).finish().code != 0 {
             Invocation.current.narrate("waiting for a step that an earlier run has begun on \(host)")
@@ -114,10 +114,12 @@ public final class Rollout {
 
     /// The first machine that has `spring-util` makes the finalizer keys, because a workstation may lack Spring.
     private var springUtil: SpringUtil {
-        let hosts: [String] = (machines + members).filter { !$0.machine.isWitness }.map(\.host)
+        let guarded: [SurveyedMachine] = (machines + members).filter { !$0.machine.isWitness }
         var tool: SpringUtil = SpringUtil()
         tool.run = { [shell, here = tool.run] command, input in
-            let answers = hosts.lazy.compactMap { try? shell.start(command, on: $0).send(input.utf8).finish() }
+            let answers = guarded.lazy.compactMap {
+                try? shell.start($0.besideNodeos(command), on: $0.host).send(input.utf8).finish()
+            }
             return answers.first { $0.code == 0 }?.lines.joinedLines ?? here(command, input)
         }
         return tool

@@ -4,6 +4,8 @@ import APITypes
 import Checks
 import CommandKit
 import Configuration
+import FoundationEssentials
+import Keys
 import Vocabulary
 
 /// A machine of the group, with what it has told.
@@ -14,6 +16,14 @@ struct SurveyedMachine {
     var clock: ClosedRange<Int64> = 0...0
 
     var host: String { machine.address.host }
+
+    /// Lets a command find the programs beside nodeos. Its user may own that folder, so they do not run as root.
+    func besideNodeos(_ command: ShellCommand) -> ShellCommand {
+        guard let folder = facts.nodeos?.programFolder, let user = facts.nodeos?.start.service.user else {
+            return command
+        }
+        return "runuser -u \(user) -- bash -c \(shell("PATH=$PATH:\(folder); \(command)"))"
+    }
 }
 
 /// What `prodha setup --ssh` decides from the machines' answers, before it changes any of them.
@@ -75,6 +85,26 @@ enum RolloutChecks {
         let accepted: [SurveyedMachine] = able.filter { $0.facts.nodeos?.isAccepted == true }
         // Outside the schedule, the chain may know none of the keys.
         return accepted.isEmpty ? Array(able.prefix(1)) : accepted
+    }
+
+    /// Whether the chain is known not to count a finalizer key. A machine whose nodeos is stopped cannot find that out by itself.
+    static func isUncounted(_ key: FinalizerKey, on machines: [SurveyedMachine]) -> Bool {
+        let chains: [RunningNodeos] = machines.compactMap(\.facts.nodeos?.chain)
+        return !chains.contains { $0.countedFinalizerKeys.contains(key) } && chains.contains(where: \.hasCurrentHead)
+    }
+
+    /// Why the group is not known to be healthy, by `prodha doctor -o json`. An unknown verdict may yet become a finding.
+    static func doubt(inDoctors answer: CapturedJob.Result) -> String? {
+        struct Loss: Decodable { let certain: Bool }
+        struct Region: Decodable { let losses: [Loss] }
+        struct Report: Decodable {
+            let (alarms, concerns, regions): ([String], [String], [Region])
+        }
+        // A login may print text of its own.
+        let json: Data = Data(answer.lines.drop { !$0.hasPrefix("{") }.joined().utf8)
+        guard let report = try? JSONDecoder().decode(Report.self, from: json) else { return "doctor does not answer" }
+        guard answer.code == 0 else { return printable((report.alarms + report.concerns).first ?? "a check fails") }
+        return report.regions.flatMap(\.losses).allSatisfy(\.certain) ? nil : "a verdict of doctor is unknown"
     }
 
     /// Those that the machine's new files would meet.

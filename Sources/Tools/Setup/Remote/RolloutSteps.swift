@@ -4,6 +4,7 @@ import APITypes
 import Checks
 import CommandKit
 import Configuration
+import Keys
 import Operations
 import POSIX
 import Vocabulary
@@ -60,7 +61,7 @@ extension Rollout {
 
     /// Puts the folder's archives to work.
     /// - Parameter report: of the setup or the change. It gets `doctor`'s verdicts, and keeps the steps that remain.
-    /// - Returns: whether `doctor` has no finding.
+    /// - Returns: whether `doctor` has no finding, and knows each verdict.
     public func run(_ report: inout SetupReport) throws(CommandError) -> Bool {
         let present: FolderChange = try FolderChange(folder)
         let (archives, config): ([MachineArchive], ShellCommand) = (present.archives, present.plan.configOption)
@@ -87,13 +88,15 @@ extension Rollout {
         }
         report.steps += later.filter { $0.host == nil }
         let desk: String = (staying(in: present) + machines)[0].host
-        var verdicts: CapturedJob.Result?
-        try Poll(every: .seconds(2), timeout: Self.verdictTimeout).run { () throws(CommandError) -> Poll.Step<Void> in
-            verdicts = try shell.start("prodha doctor\(config)", on: desk).finish()
-            return .unless(verdicts?.code == 0 ? nil : "the group runs; waiting for its checks to pass")
+        let poll: Poll = Poll(every: .seconds(2), timeout: Self.verdictTimeout)
+        let outcome: Poll.Outcome<Void> = try poll.run { () throws(CommandError) -> Poll.Step<Void> in
+            let answer: CapturedJob.Result = try shell.start("prodha doctor -o json\(config)", on: desk).finish()
+            let verdicts: CapturedJob.Result = try shell.start("prodha doctor\(config)", on: desk).finish()
+            report.summary = verdicts.lines
+            let doubt: String? = RolloutChecks.doubt(inDoctors: answer) ?? (verdicts.code == 0 ? nil : "a check fails")
+            return .unless(doubt.map { "the group runs; waiting, because \($0)" })
         }
-        report.summary = verdicts?.lines ?? []
-        return verdicts?.code == 0
+        return outcome.value != nil
     }
 
     /// Runs a step of a change that is for any one member, or for a machine that has left.
@@ -134,7 +137,7 @@ extension Rollout {
 
     private func require(_ result: CapturedJob.Result, on host: String) throws(CommandError) {
         guard result.code != 0 else { return }
-        throw .halfway("the step on \(host) has failed: \(result.lastLines). \(RestartSequence.adviceToRepeat)")
+        throw .halfway("the step on \(host) has failed: \(result.lastLines(1)). \(RestartSequence.adviceToRepeat)")
     }
 
     /// - Parameter last: runs in the same step, also after a failure.
@@ -144,10 +147,13 @@ extension Rollout {
         let restart: String? = one.facts.nodeos.flatMap { nodeos in
             choices.restart.map { ("cd \(nodeos.file.name.parentFolder); " as ShellCommand).description + $0 }
         }
+        let key: FinalizerKey? = try MachineArchive(reading: folder.authority.file("\(one.machine.name).tar"))
+            .finalizerKey
+        let isUnused: Bool = choices.hasUnusedKey || key.map { RolloutChecks.isUncounted($0, on: machines) } == true
         let options: [(ShellCommand, String?)] = [
             ("--nodeos-config", one.facts.nodeos?.file.name), ("--nodeos-script", hints?.script),
             ("--restart", restart),
-            ("--accept", choices.hasUnusedKey ? "unused-key" : nil),
+            ("--accept", isUnused ? "unused-key" : nil),
         ]
         var command: ShellCommand = InstallationSteps.start(of: one.machine)
         for case (let option, let value?) in options { command = "\(command) \(option) \(value)" }
@@ -217,10 +223,10 @@ extension Rollout {
             refusal = job.finish()
             let passing: [Int32] = [OutcomeKind.refused, .unreachable].map(\.exitCode)
             if !passing.contains(refusal.code) { try require(refusal, on: host) }
-            return refusal.code == 0 ? .done(job) : .waiting("\(host): \(refusal.lastLines)")
+            return refusal.code == 0 ? .done(job) : .waiting("\(host): \(refusal.lastLines())")
         }
         guard let job = outcome.value else {
-            throw .halfway("the group is not activated: \(refusal.lastLines). \(RestartSequence.adviceToRepeat)")
+            throw .halfway("the group is not activated: \(refusal.lastLines()). \(RestartSequence.adviceToRepeat)")
         }
         return job
     }

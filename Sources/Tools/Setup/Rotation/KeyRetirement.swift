@@ -30,7 +30,7 @@ struct KeyRetirement {
 
     mutating func judge(_ chain: RunningNodeos) -> Verdict {
         let since = unusedSince.take()
-        guard let head = chain.head, Double(head.ageMS) <= Thresholds.currentHead.value else {
+        guard let head = chain.head, chain.hasCurrentHead else {
             return .refuse(
                 "nodeos has no recent block, so it may not know the chain's keys; repeat this when it has caught up")
         }

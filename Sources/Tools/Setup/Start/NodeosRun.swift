@@ -32,7 +32,9 @@ struct NodeosRun {
     func command(without excluded: [NodeosOption]) -> ShellCommand? {
         guard mounts == nil, let program, let workingFolder, let account else { return nil }
         let words: [String] = (variables ?? [:]).map { "\($0)=\($1)" }.sorted() + [program]
-        let start: ShellCommand = words.reduce("cd \(workingFolder) && exec env") { "\($0) \($1)" }
+        let start: ShellCommand = words.reduce("cd \(workingFolder) && exec systemd-cat -t nodeos env") {
+            "\($0) \($1)"
+        }
         return "su - \(account.name) -s /bin/bash -c \(shell("\(start)\(line.words(without: excluded)) &"))"
     }
 

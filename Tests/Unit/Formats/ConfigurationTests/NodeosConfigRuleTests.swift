@@ -253,6 +253,13 @@ import Vocabulary
         expect(adding: "p2p-peer-address = here", found: ["13 error p2p-peer-address; remove this line"])
     }
 
+    @Test func springNeedsThePortOfTheAdvertisedAddress() {
+        let finding = "p2p-server-address; add the port at which other nodes reach this machine"
+        expect(adding: "p2p-server-address = here", found: ["13 warning \(finding)"])
+        expect(adding: "p2p-server-address = here", "vote-threads = 2", found: ["13 error \(finding)"])
+        expect(adding: "p2p-server-address = here:9876", found: [])
+    }
+
     /// prodha gives nodeos the blocks of the group over p2p.
     @Test func nodeosMustListenForProdhasBlocks() throws {
         let write = "4 error p2p-listen-endpoint; write: p2p-listen-endpoint = 127.0.0.1:9876"

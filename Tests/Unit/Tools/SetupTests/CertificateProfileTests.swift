@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Foundation
+import ScratchFiles
 import SwiftASN1
 import Testing
 import X509
@@ -45,7 +46,13 @@ import X509
         }
     }
 
-    /// The other peers accept a certificate by its name.
+    @Test func noCertificateIsMadeWithAnotherCommonName() throws {
+        let scratch = try Scratch()
+        let folder = SetupFolder("\(scratch.path)/f")
+        try folder.create(Outcome("").setup)
+        try scratch.write("f/east-2.cnf", Self.written.replacing("CN = east-2", with: "CN = witness"))
+        #expect(refusal { try folder.renew("east-2", days: 1) }.contains("keep CN = east-2"))
+    }
     @Test func theSubjectTakesFurtherAttributes() throws {
         let text = Self.written.replacing("CN = east-2", with: "O = \"Blocks Ltd\"\ncommonName = east-2")
         #expect(try CertificateProfile(parsing: text).subject.description == "CN=east-2,O=Blocks Ltd")

@@ -26,7 +26,7 @@ private func verdict(
         (run.workingFolder, run.account, run.variables) = ("/opt", Account(user: 0), ["PATH": "/bin"])
         let command = run.command(without: [NodeosOption(name: "p2p-peer-address", value: "a:1")])
         let start =
-            "cd /opt && exec env PATH=/bin /opt/nodeos --'data-dir=my data' --enable-stale-production --max-transaction-time=-1 --disable-replay-opts &"
+            "cd /opt && exec systemd-cat -t nodeos env PATH=/bin /opt/nodeos --'data-dir=my data' --enable-stale-production --max-transaction-time=-1 --disable-replay-opts &"
         #expect(command?.description == shell("su - root -s /bin/bash -c \(start)"))
         run.mounts = ContainerMounts()
         #expect(run.command(without: []) == nil)

@@ -72,6 +72,27 @@ import Vocabulary
         #expect(twice.contains("pause all but one"))
     }
 
+    @Test(arguments: [(500, false, true), (500, true, false), (3_600_000, false, false)] as [(Int64, Bool, Bool)])
+    func onlyACurrentNodeosShowsThatAKeyIsNotCounted(ageMS: Int64, isCounted: Bool, expected: Bool) throws {
+        let key = try #require(FinalizerKey(text: SpringUtil.standInKeys[1]))
+        let all = try machines { id, one in
+            if id == 1 { one.facts.nodeos?.chain?.head = .init(number: 9, irreversible: 7, ageMS: ageMS) }
+            if id == 2, isCounted { one.facts.nodeos?.chain?.countedFinalizerKeys = [key] }
+        }
+        #expect(RolloutChecks.isUncounted(key, on: all) == expected)
+    }
+
+    @Test func anUnknownVerdictIsNoSuccess() {
+        func doubt(code: Int32, certain: Bool) -> String? {
+            let json =
+                #"{"alarms": [], "concerns": ["it is slow"], "regions": [{"losses": [{"certain": \#(certain)}]}]}"#
+            return RolloutChecks.doubt(inDoctors: .init(code: code, lines: ["Welcome", json]))
+        }
+        #expect(doubt(code: 0, certain: true) == nil && doubt(code: 0, certain: false) != nil)
+        #expect(doubt(code: 2, certain: true) == "it is slow")
+        #expect(RolloutChecks.doubt(inDoctors: .init(code: 0, lines: [])) != nil)
+    }
+
     @Test func aUsedPortAndAPeerOnTheCommandLineAreRefused() throws {
         let files = try Outcome("").machines[0]
         var one = try machines()[0]
@@ -121,7 +142,7 @@ import Vocabulary
         let result = CapturedJob.Result(
             code: 255, lines: ["Welcome\u{1b}[2J", #"{"text":"\#(privateKey)"#, "Connection closed"])
         #expect(
-            !result.lastLines.contains(privateKey) && !result.lastLines.contains("\u{1b}")
-                && result.lastLines.hasSuffix("closed"))
+            !result.lastLines().contains(privateKey) && !result.lastLines().contains("\u{1b}")
+                && result.lastLines().hasSuffix("closed"))
     }
 }
