@@ -198,9 +198,8 @@ extension Rollout {
             // Without a port to watch, the same step activates the group, so that no interruption falls between the two. The
             // peer runs only if the plain nodeos has ended. If all attempts are refused, the activation below says why.
             let attempt: ShellCommand = "\(command) --old-producer-stopped && break; sleep 2"
-            let (unit, count): (String, Int64) = (
-                GroupPlan.unit(ofGroup: group), Self.activationTimeout.components.seconds / 2
-            )
+            let unit: String = GroupPlan(regions: [], name: group).instance(of: producer.machine)
+            let count: Int64 = Self.activationTimeout.components.seconds / 2
             try install(
                 producer, then: "systemctl is-active --quiet \(unit) && for i in $(seq \(count)); do \(attempt); done")
         }
