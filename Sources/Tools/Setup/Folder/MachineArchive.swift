@@ -215,10 +215,11 @@ struct MachineArchive {
             nodeos.user = nil
             copy.put(ServiceRecord(nodeos: nodeos).entry)
         }
+        copy.edit(Self.nodeosFile, Self.withoutFinalizerKeys)
         guard let former = text(of: Self.secretFile)?.trimmed else { return copy }
         let secret: String = SigningSecret().text
         copy.edit(Self.secretFile) { _ in "\(secret)\n" }
-        copy.edit(Self.nodeosFile) { Self.withoutFinalizerKeys($0).replacing(former, with: secret) }
+        copy.edit(Self.nodeosFile) { $0.replacing(former, with: secret) }
         return copy
     }
 

@@ -77,7 +77,7 @@ enum NodeosFolders {
                 to: "\(system)/etc/tmpfiles.d/prodha-nodeos-\(socket.lastPathPart).conf")
         }
         guard system.isEmpty, service.seesNewFolders, let name = service.systemUnit,
-            service.unit?.isConfined == true
+            (try? SystemdUnit.installed(name))?.isConfined == true
         else { return }
         try write(
             [

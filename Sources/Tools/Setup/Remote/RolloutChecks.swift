@@ -90,7 +90,9 @@ enum RolloutChecks {
     /// Whether the chain is known not to count a finalizer key. A machine whose nodeos is stopped cannot find that out by itself.
     static func isUncounted(_ key: FinalizerKey, on machines: [SurveyedMachine]) -> Bool {
         let chains: [RunningNodeos] = machines.compactMap(\.facts.nodeos?.chain)
-        return !chains.contains { $0.countedFinalizerKeys.contains(key) } && chains.contains(where: \.hasCurrentHead)
+        // A nodeos that has shown no policy proves nothing, because its call may have failed.
+        let hasCurrentPolicy: Bool = chains.contains { $0.hasSavanna && $0.hasCurrentHead }
+        return hasCurrentPolicy && !chains.contains { $0.countedFinalizerKeys.contains(key) }
     }
 
     /// Why the group is not known to be healthy, by `prodha doctor -o json`. An unknown verdict may yet become a finding.

@@ -138,6 +138,13 @@ private struct Folder {
         #expect(Set(keys).count == archives.count(where: \.hasNodeos))
     }
 
+    @Test func aCopyOfAnArchiveWithoutASecretHasNoFinalizerKey() throws {
+        let group = try Folder()
+        try group.folder.pack(group.archive("east-3").entries.filter { $0.name != "signer.secret" }, "east-3.tar")
+        let model = try group.archive("east-3")
+        #expect(model.finalizer != nil && model.copy(for: model.machine).finalizer == nil)
+    }
+
     @Test func aNewFinalizerKeyReplacesTheOldOneAndGetsItsFolder() throws {
         let group = try Folder()
         let before = try group.archives

@@ -77,9 +77,14 @@ import Vocabulary
         let key = try #require(FinalizerKey(text: SpringUtil.standInKeys[1]))
         let all = try machines { id, one in
             if id == 1 { one.facts.nodeos?.chain?.head = .init(number: 9, irreversible: 7, ageMS: ageMS) }
+            one.facts.nodeos?.chain?.hasSavanna = true
             if id == 2, isCounted { one.facts.nodeos?.chain?.countedFinalizerKeys = [key] }
         }
         #expect(RolloutChecks.isUncounted(key, on: all) == expected)
+        let withoutPolicy = try machines { _, one in
+            one.facts.nodeos?.chain?.head = .init(number: 9, irreversible: 7, ageMS: ageMS)
+        }
+        #expect(!RolloutChecks.isUncounted(key, on: withoutPolicy))
     }
 
     @Test func anUnknownVerdictIsNoSuccess() {
