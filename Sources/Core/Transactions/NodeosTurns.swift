@@ -12,7 +12,7 @@ package struct NodeosTurns<Call> {
     static var places: Int { 64 }
     /// Waiting calls need so many free places, because those that go together share the guard's judgement and a thread switch.
     /// While the queue has work, no more go together, and the next ones only after a rest.
-    static var batch: Int { 16 }
+    package static var batch: Int { 16 }
     /// The rest is this multiple of the time that the batch took, so the queue has nodeos to itself for two thirds of the time.
     static var restPerBatchTime: Int { 2 }
     /// The queue has work if its last call ended within this time.

@@ -16,7 +16,7 @@ package struct PendingReply {
     package typealias Outcome = TransactionTracker.Outcome
 
     /// While this stays the same, each block that the gate signs is the next one to be committed.
-    package struct Run: Equatable {
+    package struct Run: Equatable, Sendable {
         let term: Term
         let orphanedBlocks: UInt64
 

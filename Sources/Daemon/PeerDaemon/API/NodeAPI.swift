@@ -79,10 +79,9 @@ struct NodeAPI {
             if let refusal: Response = Admission.rejectForeign(request, names.withLockedValue { $0 }) {
                 return loop.makeSucceededFuture(refusal)
             }
-            let access: Access = access.withLockedValue { $0 }
             guard let read = ChainReads.endpoint(at: request.path),
                 Forwarding.methods.contains(request.method.rawValue),
-                case .permitted = access.verdict(read.permission, request)
+                case .permitted = access.withLockedValue({ $0.verdict(read.permission, request) })
             else { return lanes.pass(request, to: handler, from: loop) }
             return reads.serve(request, from: loop)
         }

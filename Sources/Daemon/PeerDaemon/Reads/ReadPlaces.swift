@@ -19,8 +19,8 @@ struct ReadPlaces {
     /// costly reads does not find them.
     /// - Parameter time: nil if nodeos has not answered it.
     mutating func readEnded(after time: TimeAmount?, othersWait: Bool) -> Int {
-        let isShort: Bool = othersWait && time.map { $0 <= Self.longestQuickRead } == true
-        let change: Int = isShort ? 1 : -1
+        let earnsPlace: Bool = othersWait && time.map { $0 <= Self.longestQuickRead } == true
+        let change: Int = earnsPlace ? 1 : -1
         guard Self.range.contains(count + change) else { return 1 }
         count += change
         return 1 + change

@@ -24,6 +24,16 @@ final class TransactionExecutor {
         let promise: EventLoopPromise<Outcome>
     }
 
+    private struct Ending: Sendable {
+        let call: Call
+        /// The one in which nodeos was given the call.
+        let run: PendingReply.Run
+        let result: Result<NodeosReply, any Error>
+    }
+
+    /// The longest time for which a reply stays in the `ReplyInbox`.
+    private static let longestHold: Duration = .milliseconds(10)
+
     /// Largest response of nodeos, in bytes. Traces may be long.
     private static let longestReply: Int = 8 << 20
 
@@ -37,8 +47,9 @@ final class TransactionExecutor {
     private let nearHTTP: HTTPClient
     let blockTimes: BlockTimes = BlockTimes()
     private var turns: NodeosTurns<Call> = NodeosTurns()
+    private let inbox: ReplyInbox<Ending> = ReplyInbox(batch: NodeosTurns<Call>.batch)
     private var areTurnsDue: Bool = false
-    private lazy var timer: WakeTimer = WakeTimer(on: group.eventLoop) { [weak self] in self?.takeTurns() }
+    private lazy var timer: WakeTimer = WakeTimer(on: group.eventLoop) { [unowned self] in takeReplies() }
     /// Responses of nodeos that wait for the next commit.
     private let commitWaiters: Waiters<Bool> = Waiters()
 
@@ -70,7 +81,11 @@ final class TransactionExecutor {
         return promise.futureResult
     }
 
-    func blockWasCommitted() { commitWaiters.resume(with: true) }
+    /// The tracker must have the traces of a block before it confirms its transactions.
+    func blockWasCommitted() {
+        commitWaiters.resume(with: true)
+        takeReplies()
+    }
 
     func giveUpWaitingForCommit() { commitWaiters.resume(with: false) }
 
@@ -91,8 +106,16 @@ final class TransactionExecutor {
 
     private func ended(_ call: Call) {
         if call.isOfQueue { turns.queueCallEnded(at: Clock.now()) } else { turns.clientCallEnded(at: Clock.now()) }
-        if turns.hasWaitingCalls { takeTurnsSoon() }
     }
+
+    private func takeReplies() {
+        let endings: [Ending] = inbox.takeAll()
+        if !endings.isEmpty { release(endings) }
+        if turns.hasWaitingCalls { takeTurnsSoon() }
+        limitHold()
+    }
+
+    private func limitHold() { if inbox.mayHoldReplies { timer.wake(by: Clock.now() + Self.longestHold) } }
 
     private func send(_ calls: [Call], by http: HTTPClient) {
         func refuse(_ why: String) {
@@ -100,37 +123,34 @@ final class TransactionExecutor {
                 ended(call)
                 call.promise.succeed(.notTaken("peer \(group.id) \(why)"))
             }
+            if turns.hasWaitingCalls { takeTurnsSoon() }
         }
         guard let attachment else { return refuse("leads and has no nodeos") }
         if let obstacle = group.visibleObstacle(with: attachment, at: Clock.now()) {
             return refuse("does not produce now: \(obstacle)")
         }
         let (run, client): (PendingReply.Run, NodeosClient) = (run, attachment.client.api.using(http))
-        let replies: [EventLoopPromise<NodeosReply>] = calls.map { call in
-            let reply: EventLoopPromise<NodeosReply> = group.eventLoop.makePromise()
-            reply.futureResult.assumeIsolated().whenComplete { [self] result in
-                ended(call)
-                switch result {
-                case .success(let reply):
-                    release(PendingReply(reply, since: run, revealsTrace: !call.isOfQueue), to: call)
-                case .failure(let error): call.promise.succeed(Self.outcome(of: error))
-                }
-            }
-            return reply
+        let executor: NIOLoopBound<TransactionExecutor> = NIOLoopBound(self, eventLoop: group.eventLoop)
+        @Sendable func report(_ ending: Ending, to inbox: ReplyInbox<Ending>) {
+            // The next message of the queue waits for this one.
+            guard inbox.add(ending) || ending.call.isOfQueue else { return }
+            let loop: any EventLoop = executor.eventLoop
+            if loop.inEventLoop { executor.value.takeReplies() } else { loop.execute { executor.value.takeReplies() } }
         }
-        http.eventLoop.execute { [replyLoop = self.http.eventLoop, blockTimes] in
-            for (call, reply) in zip(calls, replies) {
+        inbox.callsBegan(calls.count)
+        limitHold()
+        http.eventLoop.execute { [replyLoop = self.http.eventLoop, blockTimes, inbox] in
+            for call in calls {
                 client.relay(
                     call.path, body: ByteBuffer(bytes: call.body()), timeout: TimeAmount(TransactionTracker.nodeosTime),
                     maxAnswerBytes: Self.longestReply, repetition: .leftToCaller
                 ).whenComplete { answer in
                     @Sendable func read() {
-                        reply.completeWith(
-                            answer.map {
-                                NodeosReply(
-                                    status: Int($0.status.code), body: Array(buffer: $0.body), readSlot: blockTimes.slot
-                                )
-                            })
+                        let result: Result<NodeosReply, any Error> = answer.map {
+                            NodeosReply(
+                                status: Int($0.status.code), body: Array(buffer: $0.body), readSlot: blockTimes.slot)
+                        }
+                        report(Ending(call: call, run: run, result: result), to: inbox)
                     }
                     let isShort: Bool = (try? answer.get().body.readableBytes) ?? 0 <= Self.shortBytes
                     if isShort { read() } else { replyLoop.execute(read) }
@@ -147,8 +167,27 @@ final class TransactionExecutor {
         }
     }
 
-    private func release(_ reply: PendingReply, to call: Call) {
-        if let outcome: Outcome = reply.outcomeAtOnce(replyFacts) { return call.promise.succeed(outcome) }
+    /// All are judged before the first one is passed on, because that may change the facts.
+    private func release(_ endings: [Ending]) {
+        let facts: PendingReply.Facts = replyFacts
+        var outcomes: [(call: Call, outcome: Outcome)] = []
+        for ending in endings {
+            let call: Call = ending.call
+            ended(call)
+            switch ending.result.map({ PendingReply($0, since: ending.run, revealsTrace: !call.isOfQueue) }) {
+            case .success(let reply):
+                if let outcome = reply.outcomeAtOnce(facts) {
+                    outcomes.append((call, outcome))
+                } else {
+                    hold(reply, for: call)
+                }
+            case .failure(let error): outcomes.append((call, Self.outcome(of: error)))
+            }
+        }
+        for (call, outcome) in outcomes { call.promise.succeed(outcome) }
+    }
+
+    private func hold(_ reply: PendingReply, for call: Call) {
         commitWaiters.wait(on: group.eventLoop, atMost: TimeAmount(PendingReply.longestWait), fallback: false)
             .assumeIsolated().whenSuccess { [self] in
                 call.promise.succeed(reply.outcomeAfterWait(sawCommit: $0, replyFacts))

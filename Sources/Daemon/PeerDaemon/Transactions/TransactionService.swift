@@ -38,7 +38,8 @@ final class TransactionService {
     private var applied = AppliedBlocks(awaitsFinality: false)
     /// Transactions for which the parser had no room.
     private(set) var unparsedCount: UInt64 = 0
-    private lazy var timer = WakeTimer(on: group.eventLoop) { [weak self] in self?.handle(.tick) }
+    /// A weak reference would slow down each use of this object.
+    private lazy var timer: WakeTimer = WakeTimer(on: group.eventLoop) { [unowned self] in handle(.tick) }
     private(set) var isStopped = false
     /// The index is being read from the log.
     var isLoading = false
@@ -71,7 +72,7 @@ final class TransactionService {
         if let attachment, let blocks, group.replica.options.producers != .sole {
             tracker = TransactionTracker(source: .irreversibleBlocks)
             applied = AppliedBlocks(awaitsFinality: true)
-            follower = ChainFollower(attachment, blocks: blocks) { [weak self] in self?.take($0) }
+            follower = ChainFollower(attachment, blocks: blocks) { [unowned self] in take($0) }
         } else {
             tracker = TransactionTracker(source: group.replica.hasOtherProducers ? .ownBlocks : .wholeLog)
             isLoading = true
@@ -132,8 +133,8 @@ final class TransactionService {
         let promise = group.eventLoop.makePromise(of: Answer.self)
         clients[ticket] = (promise, origin)
         handle(.handedIn(handIn))
-        over?.assumeIsolated().whenComplete { [weak self] _ in
-            guard let self, clients[ticket] != nil else { return }
+        over?.assumeIsolated().whenComplete { [self] _ in
+            guard clients[ticket] != nil else { return }
             handle(.gone(ticket))
             // Nobody reads this, but a promise must be completed.
             clients.removeValue(forKey: ticket)?.promise.succeed(.overloaded(waiting: 0, bytes: 0))
@@ -177,8 +178,7 @@ final class TransactionService {
             guard let parsed = group.workers.parser.block(bytes) else {
                 return applied.parserIsFull().forEach(carryOut)
             }
-            parsed.assumeIsolated().whenSuccess { [weak self] block in
-                guard let self else { return }
+            parsed.assumeIsolated().whenSuccess { [self] block in
                 applied.parsed(job, as: block).forEach(carryOut)
             }
         case .pass(let step): take(step)
@@ -234,7 +234,7 @@ final class TransactionService {
         switch action {
         case .send(let attempt, let peer, let call, let body):
             let outcome = peer == group.id ? executor.execute(call, body) : forward(call, body, to: peer)
-            outcome.assumeIsolated().whenSuccess { [weak self] outcome in self?.handle(.outcome(attempt, outcome)) }
+            outcome.assumeIsolated().whenSuccess { [self] outcome in handle(.outcome(attempt, outcome)) }
         case .answer(let ticket, let answer):
             if case .overloaded(let waiting, let bytes) = answer { warnOfOverload(waiting, bytes) }
             guard let origin = clients[ticket]?.origin else { return }
