@@ -65,6 +65,8 @@ public struct FolderChange {
             (order.firstIndex(of: machine.region) ?? order.count, machine.id)
         }
         archives.sort { place($0.machine) < place($1.machine) }
+        let services: [String: NodeosService] = try SetupRecord.read(in: folder.path)?.services ?? [:]
+        for index in archives.indices { archives[index].serviceInFolder = services[archives[index].machine.name] }
         former = archives
     }
 

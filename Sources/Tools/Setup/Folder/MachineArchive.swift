@@ -21,6 +21,8 @@ struct MachineArchive {
     /// Follows every change of `group.yaml` and its generated file that leaves it valid.
     private(set) var configuration: Configuration
     var machine: GroupPlan.Machine
+    /// From the folder's `SetupRecord`, because a stored archive may lack its `ServiceRecord`.
+    var serviceInFolder: NodeosService?
 
     init(reading path: String) throws(CommandError) {
         guard let data = contents(ofFile: path) else {
@@ -117,7 +119,7 @@ struct MachineArchive {
 
     var signingKeys: [KeyChange.Key] { configuration.nodeos.signer?.keys ?? [] }
     var record: ServiceRecord? { decoded(ServiceRecord.file) }
-    var service: NodeosService { record?.nodeos ?? .unseen }
+    var service: NodeosService { record?.nodeos ?? serviceInFolder ?? .unseen }
 
     private func decoded<Record: Decodable>(_ name: String) -> Record? {
         text(of: name).flatMap { try? JSONDecoder().decode(Record.self, from: Data($0.utf8)) }

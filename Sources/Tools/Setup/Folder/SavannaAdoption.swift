@@ -53,17 +53,15 @@ extension FolderChange {
     }
 
     /// An operator replaces a finalizer key in the machine's `config.ini`, and the archive keeps the retired one. False if the
-    /// running nodeos's last vote was only with other keys than the archive's. Nil if its peer does not answer.
+    /// running nodeos's last vote was only with other keys than the archive's. Nil if its peer does not answer, or has seen no vote.
     private func hasCurrentFinalizerKey(_ archive: MachineArchive) -> Bool? {
         let status: StatusDocument? = running.statuses.first {
             ($0.peer.region, $0.peer.id) == (archive.machine.region, archive.machine.id)
         }
-        guard let nodeos = status?.nodeos else { return nil }
-        let votes: [StatusDocument.Finalizer] = nodeos.finalizers
-        let latest: UInt32? = votes.map(\.lastVoteBlockNum).max()
-        return votes.isEmpty
-            || votes.contains {
-                $0.lastVoteBlockNum == latest && FinalizerKey(text: $0.publicKey) == archive.finalizerKey
-            }
+        let votes: [StatusDocument.Finalizer] = status?.nodeos?.finalizers ?? []
+        guard let latest: UInt32 = votes.map(\.lastVoteBlockNum).max() else { return nil }
+        return votes.contains {
+            $0.lastVoteBlockNum == latest && FinalizerKey(text: $0.publicKey) == archive.finalizerKey
+        }
     }
 }

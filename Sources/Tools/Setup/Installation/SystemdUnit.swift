@@ -45,7 +45,7 @@ struct SystemdUnit {
     /// The paths of its command are not those of the machine.
     var hasOwnRoot: Bool { !(self["RootDirectory"] + self["RootImage"]).isEmpty }
 
-    /// It may write only to the folders that it names. Unlike `NodeosUnit.isConfined`, this works while an image is built.
+    /// It may write only to the folders that it names.
     var isConfined: Bool {
         self["ProtectSystem"].last?.value == "strict"
             || ["ReadOnlyPaths", "ReadOnlyDirectories", "TemporaryFileSystem"].contains { !self[$0].isEmpty }

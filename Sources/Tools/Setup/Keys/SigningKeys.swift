@@ -39,11 +39,8 @@ struct SigningKeys {
 
     init(of files: [EditedINI], chain: [ChainAuthority]?) {
         lines = files.map { ini in
-            ini.options[Self.option].compactMap { entry in
-                guard let provider = NodeosSignatureProvider(entry.verbatim),
-                    let key = try? PublicKey(text: provider.publicKey)
-                else { return nil }
-                return Line(key: key, provider: provider, verbatim: entry.verbatim, place: ini.place(of: entry))
+            ini.options.signingProviders.map {
+                Line(key: $0.key, provider: $0.provider, verbatim: $0.entry.verbatim, place: ini.place(of: $0.entry))
             }
         }
         names = files.map { Set($0.options["producer-name"].map(\.value)) }

@@ -14,18 +14,9 @@ struct ProviderLines {
     init(_ text: String) { (ini, original) = (EditedINI(text, file: ""), text) }
 
     var text: String { ini.changes.isEmpty ? original : ini.text }
-    var keys: [PublicKey] { lines.map(\.key) }
-    var providers: [NodeosSignatureProvider] { lines.map(\.provider) }
+    var keys: [PublicKey] { ini.options.signingProviders.map(\.key) }
+    var providers: [NodeosSignatureProvider] { ini.options.signingProviders.map(\.provider) }
     var producers: [String] { ini.options["producer-name"].map(\.value) }
-
-    private var lines: [(entry: EditedINI.Entry, key: PublicKey, provider: NodeosSignatureProvider)] {
-        ini.options[Self.option].compactMap { entry in
-            guard let provider = NodeosSignatureProvider(entry.verbatim),
-                let key = try? PublicKey(text: provider.publicKey)
-            else { return nil }
-            return (entry, key, provider)
-        }
-    }
 
     /// With its secret. Nil if this nodeos does not ask that gate.
     func url(ofGate gate: HostPort) -> String? {
@@ -41,7 +32,9 @@ struct ProviderLines {
         if !keys.contains(key) { ini.add(Self.option, "\(key)=\(source)") }
     }
 
-    mutating func keep(_ kept: [PublicKey]) { ini.remove(lines.filter { !kept.contains($0.key) }.map(\.entry)) }
+    mutating func keep(_ kept: [PublicKey]) {
+        ini.remove(ini.options.signingProviders.filter { !kept.contains($0.key) }.map(\.entry))
+    }
 
     /// The text after a change, of a file behind the gate. Any other file stays as it is.
     func text(after change: KeyChange, gate: HostPort) -> String {
@@ -52,5 +45,17 @@ struct ProviderLines {
         case .keep(let kept): file.keep(kept)
         }
         return file.text
+    }
+}
+
+extension NodeosConfigFile {
+    /// Those of block signing keys.
+    var signingProviders: [(entry: Entry, key: PublicKey, provider: NodeosSignatureProvider)] {
+        self["signature-provider"].compactMap { entry in
+            guard let provider = NodeosSignatureProvider(entry.verbatim),
+                let key = try? PublicKey(text: provider.publicKey)
+            else { return nil }
+            return (entry, key, provider)
+        }
     }
 }

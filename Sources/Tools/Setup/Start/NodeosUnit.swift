@@ -14,18 +14,16 @@ struct NodeosUnit: Equatable {
 
     /// Without those that are empty, and empty if systemd does not answer.
     func properties(_ names: ShellCommand) -> [String: String] {
-        let shown: String = MachineShell.output(of: "\(systemctl) show -p \(names) \(name) 2> /dev/null") ?? ""
-        return Dictionary(SystemdUnit.settings(in: shown).filter { !$0.value.isEmpty }.map { ($0.name, $0.value) }) {
+        Dictionary(SystemdUnit.settings(in: show(names)).filter { !$0.value.isEmpty }.map { ($0.name, $0.value) }) {
             "\($0) \($1)"
         }
     }
 
-    /// It may write only to the folders that it names.
-    var isConfined: Bool {
-        properties("ProtectSystem,ReadOnlyPaths,TemporaryFileSystem").contains {
-            $0 != "ProtectSystem" || $1 == "strict"
-        }
+    private func show(_ names: ShellCommand) -> String {
+        MachineShell.output(of: "\(systemctl) show -p \(names) \(name) 2> /dev/null") ?? ""
     }
+
+    var isConfined: Bool { SystemdUnit(show("ProtectSystem,ReadOnlyPaths,TemporaryFileSystem")).isConfined }
 
     /// The files that decide with which arguments it starts nodeos. Empty if systemd knows no such unit.
     var files: [String] {

@@ -25,19 +25,22 @@ import Vocabulary
 
     private func create(isSole: Bool) throws { try folder.create(Outcome("") { $0.isSoleProducer = isSole }.setup) }
 
+    /// - Parameter votes: those of peer 1. Each other peer votes with the key of its archive.
     private func change(
-        votes: [(key: Int, block: UInt32)] = [], silent: Int? = nil, _ body: (inout FolderChange) throws -> Void
+        votes: [(key: Int, block: UInt32)] = [(1, 90)], silent: Int? = nil, _ body: (inout FolderChange) throws -> Void
     ) throws
         -> SetupReport
     {
         var change = try FolderChange(folder)
         change.finalizers.tool = tool
-        var status = PeerFixture.leader(1).withNodeos
-        status.nodeos?.finalizers = votes.map {
-            .init(publicKey: Self.keys[$0.key], lastVoteBlockNum: $0.block, lastVoteMS: 1, shared: false)
-        }
-        change.running.statuses = ([status] + [2, 3].map { PeerFixture.follower($0).withNodeos }).filter {
-            $0.peer.id != silent
+        let hasKeys = change.archives[0].finalizer != nil
+        change.running.statuses = (1...3).filter { $0 != silent }.map { id in
+            var status = (id == 1 ? PeerFixture.leader(1) : PeerFixture.follower(id)).withNodeos
+            let own: [(key: Int, block: UInt32)] = id == 1 ? votes : [(key: id, block: UInt32(90))]
+            status.nodeos?.finalizers = (hasKeys ? own : []).map {
+                .init(publicKey: Self.keys[$0.key], lastVoteBlockNum: $0.block, lastVoteMS: 1, shared: false)
+            }
+            return status
         }
         try body(&change)
         return try change.write()
@@ -80,6 +83,23 @@ import Vocabulary
         expect(
             try change(silent: 2) { try $0.adoptSavanna(permission: nil) }.text,
             hasInOrder: ["east-2.tar --savanna", "setfinalizer"])
+    }
+
+    @Test func aPeerThatHasSeenNoVoteProvesNoKey() throws {
+        try create(isSole: true)
+        _ = try change { try $0.adoptSavanna(permission: nil) }
+        let grown = try change(votes: []) { try $0.addRegion("west=192.0.2.4,192.0.2.5,192.0.2.6", witnesses: []) }.text
+        #expect(!grown.contains("setfinalizer") && grown.contains("east-1 has not shown"))
+    }
+
+    @Test func anArchiveWithoutItsServiceHasThatOfTheFolder() throws {
+        try create(isSole: true)
+        let (archive, stored) = (try FolderChange(folder).archives[0], try SetupRecord.read(in: folder.path))
+        try folder.pack(archive.entries.filter { $0.name != ServiceRecord.file }, "east-1.tar")
+        var record = try #require(stored)
+        record.services["east-1"]?.dataFolder = "/srv/chain"
+        try record.write(in: folder.path)
+        #expect(try FolderChange(folder).archives[0].service.dataFolder == "/srv/chain")
     }
 
     @Test(arguments: [false, true]) func aKeyThatNoLongerVotesIsNeverProposed(isRetired: Bool) throws {
