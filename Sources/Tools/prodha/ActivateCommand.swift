@@ -115,7 +115,9 @@ struct SurviveCommand: OperationCommand {
                         .halfway: "the peer continues, but the region is standby",
                     ]))
 
-    @Option(help: ArgumentHelp("The region's name, in place of typing it.", valueName: "region"), completion: .regions)
+    @Option(
+        help: ArgumentHelp("The region's name, in place of typing it. --yes is not enough.", valueName: "region"),
+        completion: .regions)
     var confirm: String?
 
     @Flag(help: "Continue although another peer has done so before, because that one is lost, too.")
