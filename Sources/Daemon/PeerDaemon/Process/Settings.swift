@@ -62,7 +62,7 @@ struct NodeSettings: Sendable {
 }
 
 public enum Version {
-    public static let current = "0.6.0"
+    public static let current = "0.7.0"
 }
 
 /// The versions of the program, the peer protocol and the store format. Upgrade tests run with other values.
