@@ -44,12 +44,13 @@ extension ClusterView {
         }
         if fails(.quorum) { return answering.contains(where: \.lacksVotes) ? .disksLost : .quorumLost }
         if fails(.chainFinal) { return .finalityLost }
-        if fails(.lostTransactions) || fails(.nodeosBranch, in: answering.filter { $0.superseded != nil }) {
-            return .regionReturns
+        // A region that returns from a power failure has dirty nodeos, and its restore may discard blocks.
+        let superseded: [RegionView] = answering.filter { $0.superseded != nil }
+        if answering.contains(where: { $0.superseded == nil && hasLostAllNodeos($0) }), fails(.nodeosAnswers) {
+            return .powerFailure
         }
-        if fails(.nodeosAnswers, .nodeosBranch) {
-            return answering.contains(where: hasLostAllNodeos) ? .powerFailure : .nodeosDown
-        }
+        if fails(.lostTransactions) || fails(.nodeosAnswers, .nodeosBranch, in: superseded) { return .regionReturns }
+        if fails(.nodeosAnswers, .nodeosBranch) { return .nodeosDown }
         if fails(.localPeer, .peersAnswer) { return .machineDown }
         return answering.flatMap(\.findings.complaints).contains { $0.impact == .critical } ? .troubleshooting : nil
     }

@@ -45,6 +45,16 @@ import Vocabulary
             ClusterView(Inspection(reports: east + (1...3).map { missing($0, region: "west") })).runbook != .regionLost)
     }
 
+    @Test(arguments: [[1], [1, 2, 3]]) func aSupersededRegionWithCrashedNodeosHasReturned(down: [Int]) {
+        let group = Group { group in
+            group.everywhere { status in
+                status.production.superseded = .init(by: "west", epoch: 3)
+                if down.contains(status.peer.id) { status.nodeos?.reachable = false }
+            }
+        }
+        #expect(group.view.runbook == .regionReturns)
+    }
+
     @Test func eachRunbookIsAPageAndEachPageARunbook() throws {
         let pages = try FileManager.default.contentsOfDirectory(atPath: Repository.file("Documentation/runbooks").path)
         #expect(Set(pages) == Set(Runbook.allCases.map(\.file)))
