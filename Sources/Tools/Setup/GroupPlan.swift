@@ -76,6 +76,8 @@ public struct GroupPlan: Hashable, Sendable {
     public var queue: QueuePlan?
     /// The host names that lead to no IPv4 address. See `lookUpHosts`.
     var namesWithoutIPv4: Set<String> = []
+    /// The IP addresses of the hosts that have names.
+    private var addressesOfNames: [String: [SocketAddress]] = [:]
     var chainErrors = ChainErrorForm.nodeos
     /// The files keep their list of regions after the last other one was removed, so that their APIs stay as they are.
     var hadOtherRegions = false
@@ -156,18 +158,30 @@ public struct GroupPlan: Hashable, Sendable {
         }
     }
 
-    /// Finds the names that a listener on 0.0.0.0, nodeos's default, would not serve. It blocks. A name that leads only to
+    /// Finds the addresses of the names, and those names that a listener on 0.0.0.0, nodeos's default, would not serve. It blocks. A name that leads only to
     /// loopback here, or that is not known here, is taken to be like the others.
     public mutating func lookUpHosts() { lookUpHosts(with: .shared) }
 
     mutating func lookUpHosts(with names: NameResolver) {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let named = guarded.map(\.address).filter { $0.numeric == nil }
-        let families = named.map { names.addresses(of: $0, within: Self.lookUpTimeout, on: loop) }.map { lookUp in
-            Set(((try? lookUp.wait()) ?? []).filter { !ClientOrigin($0).isLocal }.map(\.protocol))
+        let found: [[SocketAddress]] = named.map { names.addresses(of: $0, within: Self.lookUpTimeout, on: loop) }
+            .map { (try? $0.wait()) ?? [] }
+        addressesOfNames = Dictionary(zip(named.map(\.host), found)) { $1 }
+        let families: [Set<NIOBSDSocket.ProtocolFamily>] = found.map {
+            Set($0.filter { !ClientOrigin($0).isLocal }.map(\.protocol))
         }
         guard families.contains([.inet6]) else { return }
         namesWithoutIPv4 = Set(zip(named, families).filter { !$1.contains(.inet) }.map(\.0.host))
+    }
+
+    /// Whether `seed` names a machine's gate by its IP address. As a second entry, it would outlast that machine.
+    func isNumericForm(_ seed: HostPort, of gate: HostPort) -> Bool {
+        guard seed.port == gate.port, !seed.isLoopback, let numeric: SocketAddress = seed.numeric else { return false }
+        // On the machine itself, its name may lead to 127.0.1.1.
+        return addressesOfNames[gate.host, default: []].contains {
+            ClientOrigin($0).isLocal ? numeric.isOfThisMachine : $0.ipBytes == numeric.ipBytes
+        }
     }
 
     /// The port may be left out.

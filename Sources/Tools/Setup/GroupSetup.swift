@@ -166,7 +166,7 @@ public struct GroupSetup {
         let key = lists.contains { $0.mode != .anybody } ? NewKey() : nil
         for var own in all {
             let machine = own.addresses.machine
-            own.link(with: all.filter { $0.addresses.machine != machine }, outside: choices.outsideNodes)
+            own.link(with: all.filter { $0.addresses.machine != machine }, outside: choices.outsideNodes, in: plan)
             if let key { own.admitGroup(key: key, members: lists.flatMap(\.ownKeys)) }
             nodeos[machine] = own
             notes += own.ini.notes

@@ -208,9 +208,11 @@ extension GuardedNodeos {
     // MARK: - The rest of the group
 
     /// Lets this gate dial the other ones, in place of any lines that named those or this machine.
-    mutating func link(with others: [GuardedNodeos], outside: [P2PEndpoint]) {
+    mutating func link(with others: [GuardedNodeos], outside: [P2PEndpoint], in plan: GroupPlan) {
+        let gates: [HostPort] = ([self] + others).map(\.links.address)
         let own = links.listeners.map(\.address)
         let seeds = links.peers.filter { peer in
+            guard !gates.contains(where: { plan.isNumericForm(peer.address, of: $0) }) else { return false }
             let isThisMachine = addresses.isOwn(peer.address) || peer.address.isLoopback
             return !own.contains {
                 $0.port == peer.address.port && ($0 == peer.address || $0.isWildcard && isThisMachine)

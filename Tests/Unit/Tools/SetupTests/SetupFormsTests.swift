@@ -243,6 +243,14 @@ private struct SeededNumbers: RandomNumberGenerator {
         #expect(try listeners("p2p-listen-endpoint = a:9876", ["192.0.2.2"]) == ofGroup)
     }
 
+    @Test func aGateThatTheFileNamesByItsAddressIsListedOnce() throws {
+        let lines = ["192.0.2.1:9876", "192.0.2.1:9000", "192.0.2.9:9876"].map { "p2p-peer-address = \($0)\n" }
+        let machines = try Outcome(lines.joined(), hosts: "a,b,c", addresses: ["a": ["192.0.2.1"]]).machines
+        let outside = ["192.0.2.1:9000", "192.0.2.9:9876"]
+        #expect(machines[0].gate.peers.map(\.description) == ["b:9876", "c:9876"] + outside)
+        #expect(machines[1].gate.peers.map(\.description) == ["a:9876", "c:9876"] + outside)
+    }
+
     @Test(arguments: [("a", "[::]:9988"), ("2001:db8::1", "[::]:9988"), ("192.0.2.1", "0.0.0.0:9988")])
     func anOpenAPIListensWhereItsHostLeads(host: String, listener: String) throws {
         let plan = try GroupPlan(["east=\(host),b,c", "west=d,e,f"])
