@@ -158,8 +158,8 @@ public struct GroupPlan: Hashable, Sendable {
         }
     }
 
-    /// Finds the addresses of the names, and those names that a listener on 0.0.0.0, nodeos's default, would not serve. It blocks. A name that leads only to
-    /// loopback here, or that is not known here, is taken to be like the others.
+    /// Finds the addresses of the names, and those names that a listener on 0.0.0.0, nodeos's default, would not serve.
+    /// It blocks. A name that leads only to loopback here, or that is not known here, is taken to be like the others.
     public mutating func lookUpHosts() { lookUpHosts(with: .shared) }
 
     mutating func lookUpHosts(with names: NameResolver) {

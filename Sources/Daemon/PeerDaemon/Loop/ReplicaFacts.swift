@@ -7,6 +7,6 @@ import ReplicatedState
 
 extension Replica {
     /// A witness may learn this only from the log, because its file need not have a `nodeos` section.
-    /// A call would copy the replica for each transaction.
+    /// It is inlined, because a real call would copy the whole replica for each transaction.
     @inline(__always) var hasOtherProducers: Bool { options.producers != .sole || state.producers != .sole }
 }

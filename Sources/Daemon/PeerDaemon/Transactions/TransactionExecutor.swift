@@ -26,7 +26,7 @@ final class TransactionExecutor {
 
     private struct Ending: Sendable {
         let call: Call
-        /// The one in which nodeos was given the call.
+        /// The run of production in which nodeos was given the call.
         let run: PendingReply.Run
         let result: Result<NodeosReply, any Error>
     }
