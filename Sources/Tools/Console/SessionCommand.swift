@@ -47,7 +47,8 @@ extension ParsableCommand {
     /// - Parameter path: the words that name this command.
     public static func unknownCommand(in words: [String], path: String = "prodha") -> CommandError? {
         let known = configuration.subcommands
-        guard let word = words.first, !known.isEmpty, !word.hasPrefix("-"), word != "help" else { return nil }
+        guard let word = words.first, !known.isEmpty, !word.hasPrefix("-") else { return nil }
+        if word == "help" { return unknownCommand(in: Array(words.dropFirst()), path: path) }
         let inner = known.first { $0.configuration.commandName == word || $0.configuration.aliases.contains(word) }
         if let inner { return inner.unknownCommand(in: Array(words.dropFirst()), path: "\(path) \(word)") }
         return .unknownCommand(
