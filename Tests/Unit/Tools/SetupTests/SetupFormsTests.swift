@@ -5,6 +5,8 @@ import Antelope
 import Checks
 import Foundation
 import Keys
+import NIOCore
+import Networking
 import NodeosAPI
 import Operations
 import Testing
@@ -249,6 +251,15 @@ private struct SeededNumbers: RandomNumberGenerator {
         let outside = ["192.0.2.1:9000", "192.0.2.9:9876"]
         #expect(machines[0].gate.peers.map(\.description) == ["b:9876", "c:9876"] + outside)
         #expect(machines[1].gate.peers.map(\.description) == ["a:9876", "c:9876"] + outside)
+    }
+
+    /// Debian lets a machine's own name lead to 127.0.1.1.
+    @Test(.enabled(if: SocketAddress.ofInterfaces.contains { $0.protocol == .inet && !$0.isLoopback }))
+    func aGateIsListedOnceWhereItsNameLeadsToLoopback() throws {
+        let own = try #require(SocketAddress.ofInterfaces.first { $0.protocol == .inet && !$0.isLoopback }?.ipAddress)
+        let lines = [own, "203.0.113.9"].map { "p2p-peer-address = \($0):9876\n" }
+        let machines = try Outcome(lines.joined(), hosts: "a,b,c", addresses: ["a": ["127.0.1.1"]]).machines
+        #expect(machines[1].gate.peers.map(\.description) == ["a:9876", "c:9876", "203.0.113.9:9876"])
     }
 
     @Test(arguments: [("a", "[::]:9988"), ("2001:db8::1", "[::]:9988"), ("192.0.2.1", "0.0.0.0:9988")])
