@@ -78,7 +78,7 @@ enum AutomaticReinit {
 }
 
 extension Reinit {
-    /// For a run whose plan is refused to end. It watches the other nodeos for 10 s, and starts a trial.
+    /// For the timer's run to make its plan. It watches the other nodeos for 10 s, and starts a trial.
     private static let planningTimeout: Duration = .seconds(60)
 
     private var markFile: String { "\(files.folder)/reinit.automatic" }
@@ -91,6 +91,11 @@ extension Reinit {
         return NodeosWatchRecord.path(beside: peer.file, region: peer.regionName, peer: peer.selfID)
     }
 
+    private var lastWork: MachineWork? {
+        let peer: Configuration = files.configuration
+        return MachineWorkFile(beside: peer.file, region: peer.regionName, peer: peer.selfID).read().last
+    }
+
     /// Nil if there is nothing to do.
     public func runIfDirty(show: @escaping ([String]) -> Void) throws(CommandError) -> ReinitReport? {
         var watch: NodeosWatchRecord = watchOfThisBoot()
@@ -99,14 +104,13 @@ extension Reinit {
             try files.recordStart()
             return nil
         }
-        let peer: Configuration = files.configuration
-        let work: [MachineWork] = MachineWorkFile(beside: peer.file, region: peer.regionName, peer: peer.selfID).read()
-        guard work.last?.state != .running else { return nil }
+        let work: MachineWork? = lastWork
+        guard work?.state != .running else { return nil }
         let state: StateDatabase = processes.isEmpty ? try Site(self).state : .inUse
         let own: ClusterMember? = try? member()
         let facts: AutomaticReinit.Facts = AutomaticReinit.Facts(
             state: state, unit: files.unitActivity, hadUsableState: watch.hadUsableState, wasStopped: watch.isStopped,
-            mark: mark, hasInterruptedRestore: pending?.isLoaded == false && work.last?.origin != .automatic,
+            mark: mark, hasInterruptedRestore: pending?.isLoaded == false && work?.origin != .automatic,
             isInMaintenance: own?.isInMaintenance == true, hasLeader: own?.status.evidence.inQuorum == true)
         let decision: AutomaticReinit.Decision = AutomaticReinit.decide(facts)
         // A failed try has stopped the unit itself.
@@ -185,15 +189,30 @@ extension Reinit {
         if watch.outage != nil { utimes(watchFile, nil) }
     }
 
-    /// The lock of the machine's commands. While its plan is refused, the timer's run holds it again and again, which must
-    /// not turn away the operator who comes to help.
+    /// The lock of the machine's commands. The operator who comes to help after a crash cannot know whether the timer has
+    /// come first, and so waits for its run. The plan that follows leaves a restored nodeos alone.
     func lock() throws(CommandError) -> Int32 {
-        let outcome: Poll.Outcome<Int32?> = Poll(timeout: Self.planningTimeout).run { () -> Poll.Step<Int32?> in
-            guard !isAutomatic, mark == .refused else { return .done(nil) }
-            return (try? PeerFiles.lock(files.folder)).map(Poll.Step.done)
-                ?? .waiting("the automatic restore is planning")
+        let outcome: Poll.Outcome<Int32> = try Poll(timeout: Self.planningTimeout).run {
+            () throws(CommandError) -> Poll.Step<Int32> in
+            // Asked first, because the run may end just after it has kept this command from the lock.
+            let step: Poll.Step<Int32>? = isAutomatic ? nil : waitForTimer()
+            do throws(CommandError) {
+                return .done(try PeerFiles.lock(files.folder))
+            } catch {
+                guard error.cause == .otherWork, let step else { throw error }
+                return step
+            }
         }
-        if case .done(let descriptor?) = outcome { return descriptor }
+        if let descriptor = outcome.value { return descriptor }
         return try PeerFiles.lock(files.folder)
+    }
+
+    /// Nil if the timer is not at work.
+    private func waitForTimer() -> Poll.Step<Int32>? {
+        if let work = lastWork, work.state == .running {
+            return work.origin == .automatic ? .advancing("the automatic restore is running") : nil
+        }
+        let isDue: Bool = mark == .refused || NodeosWatchRecord.read(watchFile)?.outage?.automaticRestore == .due
+        return isDue ? .waiting("the automatic restore is planning") : nil
     }
 }
