@@ -58,10 +58,25 @@ extension FolderChange {
         let status: StatusDocument? = running.statuses.first {
             ($0.peer.region, $0.peer.id) == (archive.machine.region, archive.machine.id)
         }
+        if let policy = status.flatMap(PolicyReport.init), isAwaitingItsFirstVote(archive, under: policy) {
+            return true
+        }
         let votes: [StatusDocument.Finalizer] = status?.nodeos?.finalizers ?? []
         guard let latest: UInt32 = votes.map(\.lastVoteBlockNum).max() else { return nil }
         return votes.contains {
             $0.lastVoteBlockNum == latest && FinalizerKey(text: $0.publicKey) == archive.finalizerKey
         }
+    }
+
+    /// A key outside the policy cannot vote, so votes say nothing about it. Say the policy has only east's keys, east is lost,
+    /// and west-1 votes with east's keys until there is a policy for west. An operator retires a key only after its successor
+    /// is in the policy, so none is retired while all keys of the policy are the folder's.
+    private func isAwaitingItsFirstVote(_ archive: MachineArchive, under policy: PolicyReport) -> Bool {
+        guard let own: String = archive.finalizer?.publicKey, policy.isCurrent else { return false }
+        let third: [NodeosSignatureProvider] =
+            NodeosConfigFile.options(in: finalizers.formerThirdPlace ?? "").finalizerProviders
+        let known: [String] = ((archives + removed).compactMap(\.finalizer) + third).map(\.publicKey)
+        let hasOnlyKnownKeys: Bool = policy.keys.allSatisfy { start in known.contains { $0.hasPrefix(start) } }
+        return hasOnlyKnownKeys && !policy.keys.contains { own.hasPrefix($0) }
     }
 }

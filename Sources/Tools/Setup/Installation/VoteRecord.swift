@@ -74,10 +74,7 @@ struct VoteRecord {
     /// The finalizer policy, as this machine's nodeos and the region's other peers know it.
     static func policyReports(for configuration: Configuration, service: NodeosService) -> [PolicyReport] {
         let own: [ServiceURL] = processes(of: service).compactMap(\.allOptions).flatMap(\.httpAddresses).uniqued()
-        let ofPeers: [PolicyReport] = configuration.statusesOfOtherPeers().compactMap { status in
-            guard let chain = status.evidence.chain, let policy = chain.finalizerPolicy else { return nil }
-            return PolicyReport(keys: policy.finalizers.map(\.keyStart), headAgeMS: status.liveChain?.headAgeMS?.value)
-        }
+        let ofPeers: [PolicyReport] = configuration.statusesOfOtherPeers().compactMap(PolicyReport.init)
         return own.compactMap { try? RunningNodeos.finalizerPolicy(at: $0) } + ofPeers
     }
 
@@ -128,6 +125,13 @@ struct PolicyReport {
     var headAgeMS: Double?
 
     var isCurrent: Bool { headAgeMS.map { $0 <= Thresholds.currentHead.value } ?? false }
+}
+
+extension PolicyReport {
+    init?(_ status: StatusDocument) {
+        guard let policy = status.evidence.chain?.finalizerPolicy else { return nil }
+        self.init(keys: policy.finalizers.map(\.keyStart), headAgeMS: status.liveChain?.headAgeMS?.value)
+    }
 }
 
 extension EffectiveOptions {

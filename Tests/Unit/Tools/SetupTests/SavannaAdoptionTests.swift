@@ -26,8 +26,10 @@ import Vocabulary
     private func create(isSole: Bool) throws { try folder.create(Outcome("") { $0.isSoleProducer = isSole }.setup) }
 
     /// - Parameter votes: those of peer 1. Each other peer votes with the key of its archive.
+    /// - Parameter policy: the keys of the chain's finalizer policy.
     private func change(
-        votes: [(key: Int, block: UInt32)] = [(1, 90)], silent: Int? = nil, _ body: (inout FolderChange) throws -> Void
+        votes: [(key: Int, block: UInt32)] = [(1, 90)], silent: Int? = nil, policy: [Int] = [],
+        _ body: (inout FolderChange) throws -> Void
     ) throws
         -> SetupReport
     {
@@ -39,6 +41,10 @@ import Vocabulary
             let own: [(key: Int, block: UInt32)] = id == 1 ? votes : [(key: id, block: UInt32(90))]
             status.nodeos?.finalizers = (hasKeys ? own : []).map {
                 .init(publicKey: Self.keys[$0.key], lastVoteBlockNum: $0.block, lastVoteMS: 1, shared: false)
+            }
+            if !policy.isEmpty {
+                let entries = policy.map { StatusDocument.FinalizerPolicy.Entry(publicKey: Self.keys[$0], weight: 1) }
+                status.evidence.chain?.finalizerPolicy = .init(threshold: 2, finalizers: entries)
             }
             return status
         }
@@ -90,6 +96,17 @@ import Vocabulary
         _ = try change { try $0.adoptSavanna(permission: nil) }
         let grown = try change(votes: []) { try $0.addRegion("west=192.0.2.4,192.0.2.5,192.0.2.6", witnesses: []) }.text
         #expect(!grown.contains("setfinalizer") && grown.contains("east-1 has not shown"))
+    }
+
+    /// Peer 1 votes with the key of another machine, as it does after the loss of that machine's region.
+    @Test(arguments: [([2, 3], true), ([2, 9], false), ([1, 2], false)])
+    func aKeyOutsideThePolicyIsProposedIfNoKeyHasBeenRotated(policy: [Int], isProposed: Bool) throws {
+        try create(isSole: true)
+        _ = try change { try $0.adoptSavanna(permission: nil) }
+        let grown = try change(votes: [(2, 90)], policy: policy) {
+            try $0.addRegion("west=192.0.2.4,192.0.2.5,192.0.2.6", witnesses: [])
+        }
+        #expect(grown.text.contains(Self.keys[1]) == isProposed)
     }
 
     @Test func anArchiveWithoutItsServiceHasThatOfTheFolder() throws {
