@@ -54,6 +54,7 @@ extension FolderChange {
 
     /// An operator replaces a finalizer key in the machine's `config.ini`, and the archive keeps the retired one. False if the
     /// running nodeos's last vote was only with other keys than the archive's. Nil if its peer does not answer, or has seen no vote.
+    /// A key that cannot vote yet is judged by the chain's policy instead.
     private func hasCurrentFinalizerKey(_ archive: MachineArchive) -> Bool? {
         let status: StatusDocument? = running.statuses.first {
             ($0.peer.region, $0.peer.id) == (archive.machine.region, archive.machine.id)
