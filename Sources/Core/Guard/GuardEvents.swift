@@ -96,6 +96,8 @@ extension NodeosGuard {
         /// The name of the check by which this peer's status says that it could not produce; nil if there is none. It ranks the
         /// peers, and never withholds a signature.
         case noteFailedCheck(String?)
+        /// nodeos is given a transaction that may keep it from making a block for so long.
+        case noteLongCall(Duration)
     }
 
     // MARK: - Who hears what
@@ -188,6 +190,7 @@ extension NodeosGuard {
         case .accept(let word, let isForced): accept(word, isForced: isForced, facts)
         case .hinderTests(let hindrance): productionTest.outerHindrance = hindrance
         case .noteFailedCheck(let name): noteFailedCheck(name, facts)
+        case .noteLongCall(let time): overdue.sawLongCall(lasting: time, at: facts.now)
         case .withdrawActivationByFiles: if baseSearch.activation?.isByFiles == true { endActivation(.refused(.busy)) }
         }
     }

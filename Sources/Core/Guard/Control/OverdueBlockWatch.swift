@@ -12,10 +12,10 @@ public struct OverdueBlockWatch: Sendable {
     /// The same while the block that was signed last has not arrived. That takes milliseconds, and not a slot.
     static let longestDelivery = Duration.milliseconds(400)
     /// These times hold for blocks up to a chain's default size. Larger ones take a healthy nodeos longer to read and to send, and a
-    /// successor would first have to apply them. So the times grow with the largest block of the last `sizeMemory`.
+    /// successor would first have to apply them. So the times grow with the largest block of the last `memory`.
     private static let usualBlockBytes: Int = 1 << 20
     private static let timePerFurtherByte: Duration = .nanoseconds(120)
-    private static let sizeMemory: Duration = .seconds(5)
+    private static let memory: Duration = .seconds(5)
 
     private let producers: GuardedProducers
     private(set) var ready = HeldSince()
@@ -27,8 +27,17 @@ public struct OverdueBlockWatch: Sendable {
     public mutating func sawSigningRequest(wasSigned: Bool, at now: Instant) { lastRequest = (now, wasSigned) }
 
     public mutating func sawCommittedBlock(bytes: Int, at now: Instant) {
-        let time: Duration = Self.timePerFurtherByte * (bytes - Self.usualBlockBytes)
-        if time >= allowance(at: now) { allowance = (time, now + Self.sizeMemory) }
+        allow(Self.timePerFurtherByte * (bytes - Self.usualBlockBytes), at: now)
+    }
+
+    /// nodeos was given a transaction that may keep it from making a block for `time`, and may begin with it just before a block
+    /// is due. A hand-over would gain nothing, because the transaction follows the leader. And anybody can send one.
+    public mutating func sawLongCall(lasting time: Duration, at now: Instant) {
+        allow(time - Self.longestDelay, at: now)
+    }
+
+    private mutating func allow(_ time: Duration, at now: Instant) {
+        if time >= allowance(at: now) { allowance = (time, now + Self.memory) }
     }
 
     private func allowance(at now: Instant) -> Duration {

@@ -137,7 +137,7 @@ extension Response {
             self = .error(
                 .bodyTooLarge,
                 message:
-                    "its signatures or keys are so long that reading them would delay nodeos's blocks; use shorter ones"
+                    "reading it would delay nodeos's blocks; use shorter signatures and keys, and send only the packed transaction"
             )
         case .overloaded(let waiting, let bytes):
             self = .error(

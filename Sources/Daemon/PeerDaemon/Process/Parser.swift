@@ -29,7 +29,7 @@ struct Parser: Sendable {
     /// displaces no ordinary transaction.
     static let inflatingLimits = Lane.Limits(bytes: 32 << 20, share: TimeShare(oneIn: 4, burst: .milliseconds(100)))
     /// Bodies above one of these have a lane of their own, in which their `ReadingCost` counts, too.
-    static let longBody = (bytes: 128 << 10, base58: Duration.microseconds(250))
+    static let longBody = (bytes: 128 << 10, beyondLength: Duration.microseconds(250))
     private static let longLimits = Lane.Limits(bytes: 32 << 20, share: TimeShare(oneIn: 4, burst: .milliseconds(250)))
     /// What the tracker does with callers' transactions, on the node's loop.
     private static let trackingLimits = Lane.Limits(
@@ -108,9 +108,9 @@ struct Parser: Sendable {
         }
         @Sendable func readAsLong() {
             add(to: long, bytes: bytes) {
-                let cost = ReadingCost(of: body).total
-                guard cost <= ReadingCost.limit else { return promise.succeed(.failure(.tooCostly)) }
-                long.charge(TimeAmount(cost), to: Sender(origin))
+                let cost: ReadingCost = ReadingCost(of: body)
+                guard cost.beyondLength <= ReadingCost.limit else { return promise.succeed(.failure(.tooCostly)) }
+                long.charge(TimeAmount(cost.charge), to: Sender(origin))
                 read()
             }
         }
@@ -118,7 +118,7 @@ struct Parser: Sendable {
             readAsLong()
         } else {
             add(to: ordinary, bytes: bytes) {
-                ReadingCost(of: body).base58 > Self.longBody.base58 ? readAsLong() : read()
+                ReadingCost(of: body).beyondLength > Self.longBody.beyondLength ? readAsLong() : read()
             }
         }
         return promise.futureResult

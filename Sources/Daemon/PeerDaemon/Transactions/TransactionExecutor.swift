@@ -20,6 +20,7 @@ final class TransactionExecutor {
         let path: String
         /// May be called on another thread.
         let body: @Sendable () -> [UInt8]
+        let cost: ReadingCost
         let isOfQueue: Bool
         let promise: EventLoopPromise<Outcome>
     }
@@ -66,7 +67,9 @@ final class TransactionExecutor {
     /// For an HTTP client of any peer.
     func execute(_ call: TransactionCall, _ body: [UInt8]) -> EventLoopFuture<Outcome> {
         let promise: EventLoopPromise<Outcome> = group.eventLoop.makePromise()
-        turns.add(Call(path: call.path, body: { body }, isOfQueue: false, promise: promise), at: Clock.now())
+        let waiting: Call = Call(
+            path: call.path, body: { body }, cost: ReadingCost(of: body), isOfQueue: false, promise: promise)
+        turns.add(waiting, at: Clock.now())
         takeTurnsSoon()
         return promise.futureResult
     }
@@ -76,7 +79,8 @@ final class TransactionExecutor {
         let promise: EventLoopPromise<Outcome> = group.eventLoop.makePromise()
         turns.queueCallBegan(at: Clock.now())
         let call: Call = Call(
-            path: TransactionCall.sendTransaction.path, body: { message.body }, isOfQueue: true, promise: promise)
+            path: TransactionCall.sendTransaction.path, body: { message.body },
+            cost: ReadingCost(length: message.bodyBytes), isOfQueue: true, promise: promise)
         send([call], by: message.bodyBytes <= Self.shortBytes ? nearHTTP : http)
         return promise.futureResult
     }
@@ -128,6 +132,9 @@ final class TransactionExecutor {
         guard let attachment else { return refuse("leads and has no nodeos") }
         if let obstacle = group.visibleObstacle(with: attachment, at: Clock.now()) {
             return refuse("does not produce now: \(obstacle)")
+        }
+        if let time: Duration = calls.map(\.cost.worstTime).max(), time > TransactionTracker.slowAttempt {
+            attachment.handle(.request(.noteLongCall(time)))
         }
         let (run, client): (PendingReply.Run, NodeosClient) = (run, attachment.client.api.using(http))
         let executor: NIOLoopBound<TransactionExecutor> = NIOLoopBound(self, eventLoop: group.eventLoop)

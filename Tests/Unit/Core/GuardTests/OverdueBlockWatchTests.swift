@@ -11,7 +11,7 @@ import Testing
     private func alarm(
         after head: UInt32, isSole: Bool = false, schedule: [String]? = ["a", "own", "c"], readyAt: Int64? = 0,
         requestAt: Int64? = nil, wasSigned: Bool = true, isOutstanding: Bool = false,
-        blocks: [(at: Int64, bytes: Int)] = []
+        blocks: [(at: Int64, bytes: Int)] = [], calls: [(at: Int64, lasting: Int)] = []
     ) throws -> Int64? {
         func instant(_ time: Int64) -> Instant { Instant(nanoseconds: time * 1_000_000) }
         var watch = OverdueBlockWatch(producers: isSole ? .all : .only([try Name("own")]))
@@ -19,6 +19,7 @@ import Testing
         if readyAt == nil { watch.stop() }
         if let requestAt { watch.sawSigningRequest(wasSigned: wasSigned, at: instant(requestAt)) }
         for block in blocks { watch.sawCommittedBlock(bytes: block.bytes, at: instant(block.at)) }
+        for call in calls { watch.sawLongCall(lasting: .milliseconds(call.lasting), at: instant(call.at)) }
         let schedule = try schedule.map { ProducerSchedule(try $0.map { try Name($0) }) }
         return stride(from: readyAt ?? 0, to: 60_000, by: 10).first { time in
             watch.isOverdue(
@@ -30,6 +31,15 @@ import Testing
 
     @Test func aSoleProducerOwesEverySlot() throws {
         #expect(try alarm(after: 4, isSole: true, schedule: nil, requestAt: 2_000) == 2_810)
+    }
+
+    @Test func aBlockMayBeAsLateAsATransactionMayKeepNodeosBusy() throws {
+        func alarm(_ calls: (at: Int64, lasting: Int)...) throws -> Int64? {
+            try self.alarm(after: 20, isSole: true, requestAt: 10_000, calls: calls)
+        }
+        #expect(try alarm((10_490, 200)) == 10_810)
+        #expect(try alarm((10_490, 700), (10_495, 400)) == 11_210)
+        #expect(try alarm((5_000, 700)) == 10_810)
     }
 
     @Test func blocksAboveTheUsualSizeGetMoreTimeForAWhile() throws {

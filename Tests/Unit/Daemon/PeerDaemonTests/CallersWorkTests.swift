@@ -80,8 +80,9 @@ import Transactions
 
     @Test(arguments: [
         ("SIG_K1_", "z", 40_000, 1, true), ("EOS", "z", 40_000, 1, true), ("PUB_R1\\_ \t", "\\z", 40_000, 1, true),
-        ("SIG_WA_", "z", 22_500, 2, true), ("SIG_WA_", "z", 22_500, 1, false), ("", "ff", 1_000_000, 1, false),
-        ("SIG_K1_", "z", 94, 5_000, false),
+        ("SIG_WA_", "z", 11_300, 2, true), ("SIG_WA_", "z", 11_300, 1, false), ("", "ff", 1_000_000, 1, false),
+        ("SIG_K1_", "z", 94, 5_000, false), ("", "", 0, 100_000, true), ("", "{}", 200_000, 1, true),
+        ("", "1 ", 400_000, 1, true), ("", "1,", 50_000, 1, false),
     ])
     func aBodyThatWouldStallNodeosIsRefused(prefix: String, digit: String, digits: Int, count: Int, isRefused: Bool) {
         let loop = EmbeddedEventLoop()
@@ -94,7 +95,7 @@ import Transactions
         #expect(result == (isRefused ? .failure(.tooCostly) : .success(nil)))
     }
 
-    @Test(arguments: [("", 2 << 20), ("SIG_WA_", 22_400)])
+    @Test(arguments: [("", 2 << 20), ("SIG_WA_", 7_090)])
     func longTransactionsWaitForNodeosAndHoldUpNoOrdinaryOne(prefix: String, digits: Int) {
         let loop = EmbeddedEventLoop()
         loop.advanceTime(by: .hours(1))
