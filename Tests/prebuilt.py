@@ -36,6 +36,9 @@ def packages(swift, only_cryptography):
     debug = debug.resolve()
     names = CRYPTOGRAPHY if only_cryptography else sorted(path.name for path in BUILD.glob("checkouts/*"))
     sources = {path.name: path for name in names for path in BUILD.glob(f"checkouts/{name}/Sources/*")}
+    # A Swift module need not have the name of its folder.
+    for listing in debug.glob("*.build/sources"):
+        sources |= {listing.parent.stem: folder for folder in sources.values() if f"{folder}/" in listing.read_text()}
     objects = {name: sorted(str(path) for path in (debug / f"{name}.build").rglob("*.o")) for name in sorted(sources)}
     objects = {name: paths for name, paths in objects.items() if paths}
     if "NIOSSL" not in objects or not (debug / "Modules/NIOSSL.swiftmodule").exists():
