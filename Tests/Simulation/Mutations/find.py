@@ -63,6 +63,8 @@ ISSUE = re.compile(r"✘.* recorded an issue")
 ISSUE_AT = r"recorded an issue at \S+ "
 STARTED = re.compile(r"Test (?!case |run )(.+) started[.]$", re.M)
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
+# Nothing, a binary operator with its right side, or a statement.
+NO_VALUE = re.compile(r"\s*($|[-+*/&|=!<>?]+ |throw )")
 SWITCH = """import Glibc
 
 /// The number of the mutation that is on.
@@ -93,6 +95,8 @@ class Mutation:
 
     def value(self):
         """Both ways, as a value."""
+        if any(NO_VALUE.match(way) for way in (self.right, self.wrong)):
+            sys.exit(f"{self.name}: within a line, both ways must be whole expressions")
         return f"(activeMutation == {self.number} ? ({self.wrong}) : ({self.right}))"
 
     def mutated(self):
