@@ -43,7 +43,7 @@ TESTED_IN = {"Raft": ["Raft", "ReplicatedState"], "Guard": ["Guard", "Gate", "Pe
              "ReplicatedState": ["ReplicatedState", "RegionRules", "Leadership", "Guard"], "Leadership": ["Leadership", "Guard"],
              "RegionRules": ["RegionRules", "ReplicatedState", "PeerDaemon"],
              "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks", "Restore"], "Checks": ["Checks", "Operations"],
-             "Vocabulary": ["CommandKit", "Operations", "SwitchEngine"], "ChainFiles": ["Restore"],
+             "Vocabulary": ["ReplicatedState", "CommandKit", "Operations", "SwitchEngine"], "ChainFiles": ["Restore"],
              "CommandKit": ["CommandKit", "Operations", "Console"], "Setup": ["Setup", "Restore"]}
 # Those that need a real nodeos.
 NEVER = "NodeosAcceptance|P2PNodeos"
