@@ -182,7 +182,7 @@ private final class FakeGroup: Sendable {
 
     @Test func aRequestThatTheHistoryHasWithoutAResultIsNotSentAgain() async throws {
         let group = try await FakeGroup()
-        group.state.withLockedValue { ($0.losesAnswer, $0.looksUntilResult) = ("transfer", 3) }
+        group.state.withLockedValue { ($0.losesAnswer, $0.looksUntilResult) = ("transfer", 4) }
         let result = try await group.run { $0.transfer($1) }
         #expect(result.kind == .done && group.requests == ["transfer to 2"], "\(result) \(group.requests)")
     }

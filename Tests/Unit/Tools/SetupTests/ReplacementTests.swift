@@ -70,6 +70,15 @@ extension RunningGroup {
             })
     }
 
+    @Test func theIDOfARemovedMachineIsNotUsedAgainWhileTheGroupIsSilent() throws {
+        try create()
+        var change: FolderChange = try FolderChange(folder)
+        change.follow(group((1, 1), (2, 2), (7, 7)))
+        change.follow(RunningGroup())
+        try change.addPeer("192.0.2.4", witnesses: [])
+        #expect(change.archives.map(\.machine.id) == [1, 2, 4])
+    }
+
     @Test(arguments: [nil, "wax"]) func aReplacementHasNoStepForTheMachinesThatStay(name: String?) throws {
         try create(["east=192.0.2.1,192.0.2.2,192.0.2.3", "west=192.0.2.11,192.0.2.12,192.0.2.13"], name: name)
         let report: SetupReport = try add("192.0.2.4", replacing: "east-3")
