@@ -95,7 +95,7 @@ class Mutation:
 
     def value(self):
         """Both ways, as a value."""
-        if any(NO_VALUE.match(way) for way in (self.right, self.wrong)):
+        if self.original.strip() != self.right and any(NO_VALUE.match(way) for way in (self.right, self.wrong)):
             sys.exit(f"{self.name}: within a line, both ways must be whole expressions")
         return f"(activeMutation == {self.number} ? ({self.wrong}) : ({self.right}))"
 
@@ -425,7 +425,8 @@ def main():
     options = parser.parse_args()
     findings = Findings(pathlib.Path(__file__).with_name("findings.txt"), [mutation.name for mutation in read_mutations(*LISTS)])
     if options.check:
-        stale = {name: what for file in LISTS for name, what in mutated_files(read_mutations(file))[1].items()}
+        stale = {name: what for files in ([CORE, GUARANTEES], [UNITS])
+                 for name, what in mutated_files(read_mutations(*files))[1].items()}
         for name, what in stale.items():
             print(f"Tests/Simulation/Mutations: {name}: {what}")
         sys.exit(1 if stale else 0)
