@@ -274,6 +274,22 @@ import Vocabulary
         #expect(search(forSeconds: 1) == ["start at 110"], "it may never have been published")
     }
 
+    @Test func aBlockThatOnlyOneNodeosHasGetsTimeToArrive() {
+        setHeads(110, 110, 111)
+        activate(isForced: false)
+        #expect(search(forSeconds: 4) == ["ask"])
+        setHeads(111, 111, 111)
+        #expect(search(forSeconds: 3) == ["start at 111"])
+    }
+
+    @Test func theLeaderHearsWhatOnlyAFollowersGateHasRead() throws {
+        let follower = try GuardRig()
+        _ = follower.value.step(.p2p(.announced(.init(height: 110, by: "10.0.0.9:9876"))), follower.facts)
+        let report = follower.value.report(votingKeys: [], follower.facts)
+        _ = peer.value.step(.group(.heard(report, from: PeerID(3))), peer.facts)
+        #expect(hindrance(at: block(108)) == .chainIsLonger(.init(height: 110, by: "a p2p peer of peer 3")))
+    }
+
     @Test func aFollowerReportsAtOnceABlockThatItsNodeosLacks() {
         setHeads(110)
         var raft = peer.facts.replica.raft
