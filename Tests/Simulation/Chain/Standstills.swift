@@ -23,8 +23,10 @@ enum LastingFault: CaseIterable, Sendable {
     case votesEnd
     /// See `cutOffLeadersInTurn`. It needs a deployment of its own.
     case leadersAreCutOffInTurn
+    /// See `signAhead`. So does this one.
+    case spareHasSignedAhead
 
-    static let drawn = allCases.filter { $0 != .leadersAreCutOffInTurn }
+    static let drawn = allCases.filter { $0 != .leadersAreCutOffInTurn && $0 != .spareHasSignedAhead }
 }
 
 extension ChainPlan {
@@ -45,6 +47,13 @@ extension ChainPlan {
         removeFaults()
         makeSole()
         (group.witnesses, lastingFaults) = (1, [.leadersAreCutOffInTurn])
+    }
+
+    /// A sole producer with three nodeos, before Savanna, one of which has once had a fast clock.
+    mutating func makeSpareSignAhead() {
+        removeFaults()
+        makeSole()
+        (hasSavanna, lastingFaults) = (false, [.spareHasSignedAhead])
     }
 }
 
@@ -150,7 +159,18 @@ extension GuardedRun {
             for host in group.hosts.indices { group.setClockError(0, of: host) }
         case .votesEnd: chain.network.finalizer = nil
         case .leadersAreCutOffInTurn: cutOffLeadersInTurn(first: leader)
+        case .spareHasSignedAhead: signAhead(chain.random.pick(spares))
         }
+    }
+
+    /// The spare's nodeos remembers a dropped block of its own, whose slot is still to come. Its peer restarts, and so tests it anew.
+    private func signAhead(_ spare: Machine) {
+        spare.nodeos.production.watermark = (
+            spare.nodeos.head.number, BlockTimestamp(at: timeline.time + 10 * Turn.length)
+        )
+        group.kill(spare.host)
+        group.start(spare.host, after: milliseconds(1000))
+        advance(by: 2 * Turn.length)
     }
 
     /// The first leader is left with a rival of the group's head, and the second with an uncommitted child of it. Only that one

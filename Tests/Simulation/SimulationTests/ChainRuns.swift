@@ -52,10 +52,10 @@ import Testing
         if runner.seeds >= 100 { #expect(report.shortfallsOfLastingFaults() == []) }
     }
 
-    /// The clocks run fast and then slow, so a spare's nodeos has signed a block for a slot that is still to come.
-    @Test func aNodeosThatHasSignedAheadRightlyFailsItsProductionTest() {
-        var plan = ChainPlan(seed: 228)
-        plan.drawLastingFaults()
+    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    func aNodeosThatHasSignedAheadRightlyFailsItsProductionTest(seed: UInt64) {
+        var plan = ChainPlan(seed: seed)
+        plan.makeSpareSignAhead()
         let (report, violation) = plan.run()
         #expect(violation == nil)
         #expect(report.counts["production tests failed", default: 0] > 0)
