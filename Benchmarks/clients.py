@@ -7,7 +7,8 @@ control of a read is the follower's own nodeos. That of a transaction is a plain
 
 With haproxy installed, further rows have it in the place of the peers.
 
-Prints a Markdown table. The CPU times are those of the busiest peer and the busiest nodeos, for one successful request.
+Prints a Markdown table with the medians of the rounds, all their refusals and their highest peak.
+The CPU times are those of the busiest peer and the busiest nodeos, for one successful request.
 """
 import argparse
 import contextlib
@@ -19,6 +20,7 @@ import shutil
 import statistics
 import sys
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -30,6 +32,7 @@ from client_paths.deployment import Deployment, target
 from client_paths.large_blocks import fill
 from client_paths.load import Load, Target, pipelined, run
 from client_paths.publisher import publish
+from client_paths.table import HEADING, Round, line
 from harness import antelope, usage
 from harness.machine import Machine
 from harness.nodeos import Nodeos
@@ -37,9 +40,6 @@ from harness.results import require, say
 from harness.waiting import until
 from harness.workspace import LOOPBACK, Workspace, program
 
-HEADING = (
-    '| path | a second | plain nodeos | ratio | median ms | 99 % ms | refused | peer CPU ms | nodeos CPU ms | peak MB |\n'
-    '|---|---|---|---|---|---|---|---|---|---|')
 FEW, MANY = 16, 1000
 SIZES = {'small': 8, 'large': 100_000}
 # Transactions are signed before the run, for at most these rates.
@@ -66,6 +66,8 @@ class Benchmark:
     def __init__(self, deployment: Deployment, seconds: float) -> None:
         self.deployment, self.seconds = deployment, seconds
         self.cpu, self.peak = (0.0, 0.0), 0.0
+        # Of the present row, by the name of each line. A name that states another outcome gets a line of its own.
+        self.results: defaultdict[str, list[Round]] = defaultdict(list)
         # By how many MB the leader had grown when it had all large messages, and how many messages waited then.
         self.growth = (0.0, 0)
         node = self.node()
@@ -92,15 +94,14 @@ class Benchmark:
 
     def report(self, name: str, rate: float, control: float, count: int, load: Load | None = None) -> None:
         """`count` has all requests that the last `meter` has seen."""
-        times = ['-', '-']
+        peer_ms, nodeos_ms = (1000 * seconds / max(count, 1) for seconds in self.cpu)
+        result = Round(rate, control, refusals=load.refusals if load else 0, peer_ms=peer_ms, nodeos_ms=nodeos_ms, peak_mb=self.peak)
         if load and len(load.latencies) > 1:
             percentiles = statistics.quantiles(load.latencies, n=100, method='inclusive')
-            times = [f'{1000 * percentiles[index]:.1f}' for index in (49, 98)]
+            result.median_ms, result.slow_ms = 1000 * percentiles[49], 1000 * percentiles[98]
         if load and load.refusals:
             say(f'the first refusal: {load.first_refusal!r}')
-        cpu = [f'{1000 * seconds / max(count, 1):.2f}' for seconds in self.cpu]
-        cells = [name, f'{rate:.0f}', f'{control:.0f}', f'{rate / control:.2f}', *times, str(load.refusals if load else 0), *cpu, f'{self.peak:.0f}']
-        print('| ' + ' | '.join(cells) + ' |', flush=True)
+        self.results[name].append(result)
 
     # Loads
 
@@ -214,7 +215,7 @@ class Benchmark:
         run([load], float('inf'))
         node.wait_for_blocks(2)
         wrong = misplaced(node, [transaction for transaction, _ in bodies], first_block)
-        print(f'| {name}: {wrong} of {len(bodies)} out of order | - | {load.rate:.0f} |' + ' - |' * 7, flush=True)
+        self.results[f'{name}: {wrong} of {len(bodies)} out of order'].append(Round(load.rate))
 
     def pipeline_row(self, name: str) -> None:
         """The most that keeps the order: all requests go over one connection, and none waits for an answer."""
@@ -224,7 +225,7 @@ class Benchmark:
         rate = pipelined(at, [at.request('send_transaction', body) for _, body in bodies])
         node.wait_for_blocks(2)
         wrong = misplaced(node, [transaction for transaction, _ in bodies], first_block)
-        print(f'| {name}: {wrong} out of order; plain: one client | {rate:.0f} | {one_at_a_time:.0f} | {rate / one_at_a_time:.2f} |' + ' - |' * 6, flush=True)
+        self.results[f'{name}: {wrong} out of order; plain: one client'].append(Round(rate, one_at_a_time))
 
     def block_row(self, name: str) -> None:
         def term() -> int:
@@ -267,22 +268,28 @@ def main() -> None:
     parser.add_argument('--prodha', type=program, required=True)
     parser.add_argument('--nodeos', type=program, required=True, help='Spring or Leap')
     parser.add_argument('--tls', action='store_true', help='two regions, with TLS and a standby')
-    parser.add_argument('--seconds', type=float, default=4, help='of each row, and of its control (default: %(default)s)')
+    parser.add_argument('--seconds', type=float, default=4, help='of each round, and of its control (default: %(default)s)')
+    parser.add_argument('--rounds', type=int, default=3, help='of each row (default: %(default)s)')
     parser.add_argument('--queue-size', type=int, help='the value of amqp.queue_size')
     parser.add_argument('--keep', action='store_true', help='keep the folder with all logs')
     options = parser.parse_args()
-    if not 0 < options.seconds < float('inf'):
-        parser.error('--seconds must be positive')
+    if not 0 < options.seconds < float('inf') or options.rounds < 1:
+        parser.error('--seconds and --rounds must be positive')
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     with Workspace(options.prodha, options.nodeos, options.keep) as workspace:
-        rows = Benchmark(Deployment(workspace, options.tls, options.queue_size), options.seconds).rows()
+        benchmark = Benchmark(Deployment(workspace, options.tls, options.queue_size), options.seconds)
+        rows = benchmark.rows()
         names = [name for name in rows if any(word in name for word in options.words or [''])]
         if not names:
             parser.error(f'no row has such a name. The rows are: {"; ".join(rows)}')
         print(HEADING, flush=True)
         for name in names:
-            rows[name](name)
+            benchmark.results.clear()
+            for _ in range(options.rounds):
+                rows[name](name)
+            for title, rounds in benchmark.results.items():
+                print(line(title, rounds), flush=True)
 
 
 if __name__ == '__main__':
