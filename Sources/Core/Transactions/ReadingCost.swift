@@ -37,8 +37,9 @@ public struct ReadingCost: Sendable {
     public init(of body: [UInt8]) {
         var (squares, digits, followsPrefix) = (0, 0, false)
         var marks: Int = 0
+        let marksOfByte: [Int] = Self.marksOfByte
         for byte in body {
-            if Self.isMark(byte) { marks += 1 }
+            marks += marksOfByte[Int(byte)]
             if byte == UInt8(ascii: "_") || byte == UInt8(ascii: "O") {
                 (digits, followsPrefix) = (0, true)
             } else if followsPrefix, Self.mayContinueNumber(byte) {
@@ -51,6 +52,9 @@ public struct ReadingCost: Sendable {
         beyondLength = .nanoseconds(squares / Self.squaredDigitsPerNanosecond) + Self.perMark * marks
         total = beyondLength + Self.perByte * body.count
     }
+
+    /// In hex, digits and letters alternate at random, so a branch on them would take most of the time.
+    private static let marksOfByte: [Int] = (UInt8.min...UInt8.max).map { isMark($0) ? 1 : 0 }
 
     private static func isMark(_ byte: UInt8) -> Bool {
         switch Unicode.Scalar(byte) {
