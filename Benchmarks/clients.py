@@ -215,7 +215,7 @@ class Benchmark:
         run([load], float('inf'))
         node.wait_for_blocks(2)
         wrong = misplaced(node, [transaction for transaction, _ in bodies], first_block)
-        self.results[f'{name}: {wrong} of {len(bodies)} out of order'].append(Round(load.rate))
+        self.results[f'{name}: {wrong} of {len(bodies)} out of order'].append(Round(rate=None, control=load.rate))
 
     def pipeline_row(self, name: str) -> None:
         """The most that keeps the order: all requests go over one connection, and none waits for an answer."""

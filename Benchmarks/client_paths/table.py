@@ -11,7 +11,7 @@ HEADING = (
 @dataclass
 class Round:
     """None stands for a figure that this row does not measure."""
-    rate: float
+    rate: float | None
     control: float | None = None
     median_ms: float | None = None
     slow_ms: float | None = None
