@@ -23,7 +23,7 @@ enum LastingFault: CaseIterable, Sendable {
     case votesEnd
     /// See `cutOffLeadersInTurn`. It needs a deployment of its own.
     case leadersAreCutOffInTurn
-    /// See `signAhead`. So does this one.
+    /// See `signAhead`. It needs a deployment of its own, too.
     case spareHasSignedAhead
 
     static let drawn = allCases.filter { $0 != .leadersAreCutOffInTurn && $0 != .spareHasSignedAhead }
@@ -49,7 +49,7 @@ extension ChainPlan {
         (group.witnesses, lastingFaults) = (1, [.leadersAreCutOffInTurn])
     }
 
-    /// A sole producer with three nodeos, before Savanna, one of which has once had a fast clock.
+    /// A sole producer with three nodeos, before Savanna. A spare's nodeos has signed a block for a slot that is still to come.
     mutating func makeSpareSignAhead() {
         removeFaults()
         makeSole()
@@ -163,7 +163,7 @@ extension GuardedRun {
         }
     }
 
-    /// The spare's nodeos remembers a dropped block of its own, whose slot is still to come. Its peer restarts, and so tests it anew.
+    /// Gives the spare's nodeos the watermark that a fast clock leaves behind. Its peer restarts, and so repeats the production test.
     private func signAhead(_ spare: Machine) {
         spare.nodeos.production.watermark = (
             spare.nodeos.head.number, BlockTimestamp(at: timeline.time + 10 * Turn.length)
